@@ -4,6 +4,7 @@ RaftkitError
 ├── SuiteError       a suite is not well formed: file, line, column
 ├── ContractError    an implementation is out of shape: what is there, what is wanted
 ├── MachineFault     a full disk, a lack of memory: says nothing about the implementation
+├── NoIsolation      the code must be isolated, and this machine cannot do that
 ├── RunFailed        a test ran, and something broke: carries a verdict and a Failure
 ├── NotRepeatable    two runs of one seed differ
 └── KernelBug        ours: says what can no longer be trusted
@@ -126,6 +127,10 @@ class MachineFault(RaftkitError):
             observed="this is a problem with the machine, not a result about the implementation",
             advice=self.advice,
         )
+
+
+class NoIsolation(RaftkitError):
+    """The code must be isolated, and this machine cannot do that. None of it has run."""
 
 
 class RunFailed(RaftkitError):

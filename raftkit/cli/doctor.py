@@ -221,12 +221,14 @@ def _limits() -> list[DoctorLine]:
 
 
 def _isolation() -> list[DoctorLine]:
-    """How well an implementation can be locked in."""
-    from raftkit.worlds.sandbox import Level, isolation_here
+    """What --isolate and grade need."""
+    from raftkit.worlds.sandbox import isolation_here
 
     here = isolation_here()
-    state = DoctorStatus.OK if here.level is Level.SEALED else DoctorStatus.MISSING
-    return [DoctorLine("--isolate", state, str(here.level), "; ".join(here.reasons))]
+    if here.holds:
+        return [DoctorLine("--isolate", DoctorStatus.OK, "; ".join([here.level, *here.reasons]))]
+    found = "; ".join(["refused, and grade needs --trust", *here.reasons])
+    return [DoctorLine("--isolate", DoctorStatus.MISSING, found, "use Linux with namespaces or Landlock")]
 
 
 def _dask() -> list[DoctorLine]:

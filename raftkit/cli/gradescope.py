@@ -10,7 +10,7 @@ import typer
 
 from raftkit.cli.options import parse_option
 from raftkit.cli.output_options import output_file, output_path
-from raftkit.report.screen.terminal import print_error, print_text
+from raftkit.report.screen.terminal import print_text
 from raftkit.support.output_kinds import GRADESCOPE_RESULTS
 
 
@@ -72,21 +72,19 @@ def autograder(
     from raftkit.commands.grade.grading import TRUSTED
     from raftkit.commands.grade.output.summary import student_line
     from raftkit.commands.grade.rubric.reader import load_rubric
-    from raftkit.commands.grade.session import isolation_line
+    from raftkit.commands.grade.session import isolation_level
     from raftkit.support.option_values import parse_duration
+    from raftkit.worlds.sandbox import allowing_chroot
 
     ends_at = time.monotonic() + (parse_option("--deadline", parse_duration, deadline) or 0)
     asked = fitted(load_rubric(rubric))
-    isolation, warning = (TRUSTED, "") if trust else isolation_line()
-    if warning:
-        print_error(f"warning: {warning}")
-    with tempfile.TemporaryDirectory(prefix="raftkit-grade-") as folder:
+    with allowing_chroot(), tempfile.TemporaryDirectory(prefix="raftkit-grade-") as folder:
         grade = grade_one(
             asked,
             submission,
             results,
             Path(folder) / "grading",
-            isolation=isolation,
+            isolation=TRUSTED if trust else isolation_level(),
             is_over=lambda: time.monotonic() >= ends_at,
         )
     print_text(student_line(grade)[0])

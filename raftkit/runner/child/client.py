@@ -16,7 +16,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from raftkit.errors import ContractError, MachineFault
+from raftkit.errors import ContractError, MachineFault, NoIsolation
 from raftkit.model import Result, Verdict
 from raftkit.runner.child import abnormal_result
 from raftkit.runner.child.messages import (
@@ -32,6 +32,7 @@ from raftkit.runner.child.messages import (
     Heartbeat,
     InternalError,
     InvalidBytes,
+    IsolationRefused,
     Judged,
     LogForwarded,
     MachineFailed,
@@ -170,6 +171,7 @@ class RunnerClient:
 
         Raises:
             ContractError: It cannot be plugged in.
+            NoIsolation: It must be isolated, and this machine cannot do that.
         """
         about = abnormal_result.RunInfo(part="", title="", servers=0)
         # This request is never sent. It gives the watchdog its limits, and describes a child that hangs or dies.
@@ -419,6 +421,8 @@ class RunnerClient:
                     raise ContractError(
                         message, where=where, found=found, wanted=wanted, advice=advice, refusal=refusal
                     )
+                case IsolationRefused(message):
+                    raise NoIsolation(message)
                 case MachineFailed(message, advice):
                     return self._bury(ending.stopped(MachineFault(message, advice=advice), process))
                 case InternalError(text):

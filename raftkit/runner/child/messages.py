@@ -100,6 +100,12 @@ class CheckRefused(msgspec.Struct, frozen=True, tag="refused"):
     refusal: Refusal = Refusal.OTHER
 
 
+class IsolationRefused(msgspec.Struct, frozen=True, tag="no isolation"):
+    """Isolation does not hold on this machine: the message of a NoIsolation."""
+
+    message: str
+
+
 class Judged(msgspec.Struct, frozen=True, tag="judged"):
     """The test has failed, and is explained now. Whatever happens to the child from here on, this result stands."""
 
@@ -146,6 +152,7 @@ FromChild = (
     | LogForwarded
     | CheckPassed
     | CheckRefused
+    | IsolationRefused
     | Judged
     | MachineFailed
     | Done

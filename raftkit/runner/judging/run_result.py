@@ -9,7 +9,6 @@ from raftkit.model import Failure, Remark, Result, Verdict
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.runner.judging.failures import traced_reason
 from raftkit.runner.judging.judgement import Judgement
-from raftkit.runner.setup.isolation import isolation_warnings
 from raftkit.runner.setup.left_out import why_level_only_hides
 from raftkit.runner.simulated_run import SimulatedRun
 from raftkit.trace import TestEnded
@@ -83,8 +82,6 @@ def _with_evidence(failure: Failure, cluster: Cluster) -> Failure:
 def _warnings(run: SimulatedRun) -> tuple[str, ...]:
     cluster = run.cluster
     warnings = [*cluster.warnings, *cluster.folders.warnings, *run.oracle_runner.warnings]
-    if run.request.mode.isolate:
-        warnings += isolation_warnings()
     if cluster.met_breakpoint:
         warnings.append(_BREAKPOINT_IGNORED)
     level_warning = why_level_only_hides(run.request.location.language, run.schedule)

@@ -13,12 +13,7 @@ from raftkit.runner.setup.secret_seeds import without_seed
 from raftkit.suite import suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.support.processes.own_work import own_work
-from raftkit.worlds.sandbox import (
-    check_in_process,
-    isolation_here,
-)
-
-_told: set[str] = set()
+from raftkit.worlds.sandbox import check_in_process
 
 
 def shared_watchdog(limits: Limits) -> Callable[..., Watchdog]:
@@ -37,15 +32,6 @@ def hidden_from(request: RunRequest) -> tuple[str, ...]:
 def hidden_with_runs(request: RunRequest) -> tuple[str, ...]:
     """The same and all past runs, for a process that may read the whole folder in which it lies."""
     return (*hidden_from(request), f"{os.getcwd()}/.raftkit")
-
-
-def isolation_warnings() -> tuple[str, ...]:
-    """What must be said about isolation on this machine, the first time; nothing where all of it holds."""
-    warning = isolation_here().warning
-    if not warning or warning in _told:
-        return ()
-    _told.add(warning)
-    return (warning,)
 
 
 def check_isolated(implementation: str) -> str:

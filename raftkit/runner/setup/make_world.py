@@ -21,7 +21,7 @@ from raftkit.suite import Test
 from raftkit.worlds import PerServerWorld, SingleServerWorld, World
 from raftkit.worlds.faster_clocks import FasterClocks
 from raftkit.worlds.inline import InlineWorld, check_implementation, inline_world
-from raftkit.worlds.sandbox import SandboxProcess, SandboxWorld, spawn_request_for
+from raftkit.worlds.sandbox import SandboxProcess, SandboxWorld, isolation_here, spawn_request_for
 
 if TYPE_CHECKING:
     from raftkit.runner.instruments.debugger import DebuggedServers, TimeDebugger
@@ -70,7 +70,10 @@ def check(implementation: str, isolate: bool) -> str:
 
     Raises:
         ContractError: It cannot be plugged in.
+        NoIsolation: It must be isolated, and this machine cannot do that.
     """
+    if isolate:
+        isolation_here().require()
     location = locate(implementation)
     missing_parts(location)
     if location.language is PYTHON:

@@ -16,6 +16,7 @@ from raftkit.runs.batch.dask import ClusterError
 from raftkit.runs.gotest.further_worker import FurtherRunWorker
 from raftkit.runs.gotest.worker import GoTestWorker
 from raftkit.worlds.go import find_toolchain
+from raftkit.worlds.sandbox import isolation_here
 
 
 def cluster_worker(
@@ -24,8 +25,11 @@ def cluster_worker(
     """Return the client's worker with this machine's copies of the files. ``cwd`` is the copy of ``client_cwd``.
 
     Raises:
+        NoIsolation: The tests must be isolated, and this machine cannot do that.
         ClusterError: The program does not start here. Its tests would otherwise count as failed.
     """
+    if worker.program.isolate:
+        isolation_here().require()
     package = worker.package
     copies = str(cwd).removesuffix(client_cwd)
     root = f"{copies}{package.root}"

@@ -20,9 +20,9 @@ from raftkit.worlds.sandbox import isolation_here
 
 def build_program(package: Package, run: BatchSpec | Recipe, folder: Path) -> GoTestProgram:
     """Build a package's tests for the limits and the mode of a run."""
+    if run.mode.isolate:
+        isolation_here().require()  # a build from the cache would not notice
     say((f"warning: {sanitize_line(note)}", "yellow") for note in setting_notes(package.root))
-    if run.mode.isolate and (warning := isolation_here().warning):
-        say([(f"warning: {warning}", "yellow")])
     with shown_build(package.root, run.mode):
         program = build_tests(package, run.mode, folder.resolve())
         tapped = build_tapped(package, run.mode, program.path) if _needs_oracles(run) else TappedBuild()

@@ -5,9 +5,7 @@ Below the level sealed, the size of the lab's folder is measured ten times a sec
 
 import contextlib
 import os
-import resource
 import signal
-import sys
 import tempfile
 from collections.abc import Sequence
 from hashlib import sha256
@@ -32,6 +30,7 @@ from raftkit.worlds.sandbox import (
     folder_use,
     kill_running_thread,
     remove_folder,
+    stop_writes,
 )
 
 RESERVED_BYTES = 2 << 30
@@ -104,9 +103,8 @@ class IsolatedGoProcess(LockedProcess, SupervisedChild):
                 advice="write one log file for each server, or print to stdout",
                 verdict=Verdict.CRASHED,
             )
-        if size > FOLDER_BYTES and sys.platform == "linux":
-            with contextlib.suppress(OSError):  # from now on its writes fail, as on a full disk
-                resource.prlimit(self._pid, resource.RLIMIT_FSIZE, (0, 0))
+        if size > FOLDER_BYTES:
+            stop_writes(self._pid, self._folder)
         super()._look()
 
     # -- ends ----------------------------------------------------------------

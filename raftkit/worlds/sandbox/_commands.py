@@ -1,6 +1,7 @@
 """Isolated commands: running one to its end, and measuring and removing the folder in which one has written."""
 
 import os
+import resource
 import shutil
 import subprocess
 import time
@@ -101,6 +102,22 @@ def folder_use(folder: str) -> tuple[int, int]:
         except OSError:
             return FOLDER_FILES + 1, size
     return files, size
+
+
+def stop_writes(pid: int, folder: str) -> None:
+    """Let all further writes of a command fail, as on a full disk."""
+    user, group = os.getuid(), os.getgid()
+    with suppress(OSError):  # it may have ended just now
+        owner = os.stat(folder).st_uid
+        try:
+            # A container's root lacks CAP_SYS_RESOURCE, so it may set limits only for its own real user and group.
+            if owner != os.geteuid():
+                os.setresgid(owner, -1, -1)
+                os.setresuid(owner, -1, -1)
+            resource.prlimit(pid, resource.RLIMIT_FSIZE, (0, 0))
+        finally:
+            os.setresuid(user, -1, -1)
+            os.setresgid(group, -1, -1)
 
 
 @own_work()

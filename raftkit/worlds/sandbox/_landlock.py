@@ -9,6 +9,7 @@ import os
 import struct
 
 from raftkit.worlds.sandbox._linux import LANDLOCK_ADD, LANDLOCK_CREATE, LANDLOCK_RESTRICT, syscall
+from raftkit.worlds.sandbox._root_filesystem import DEVICES
 
 _EXECUTE, _WRITE_FILE, _READ_FILE, _READ_DIR = 1, 2, 4, 8
 _REMOVE_DIR, _REMOVE_FILE, _MAKE_DIR, _MAKE_FILE, _REFER, _TRUNCATE = 16, 32, 128, 256, 1 << 13, 1 << 14
@@ -16,7 +17,8 @@ _CHANGE = _WRITE_FILE | _REMOVE_DIR | _REMOVE_FILE | _MAKE_DIR | _MAKE_FILE | _R
 _OF_VERSION = {1: 13, 2: 14, 3: 15}
 """How many kinds of access each version knows; later ones have no more of those that we use."""
 _PATH_BENEATH, _VERSION = 1, 1
-_DEVICES = ("/dev/null", "/dev/zero", "/dev/random", "/dev/urandom")
+_O_PATH = 0o10000000
+"""The same on x86-64 and ARM. Some builds of Python, such as conda-forge's 3.12.3, have no ``os.O_PATH``."""
 
 
 def version() -> int:
@@ -41,7 +43,7 @@ def restrict_files(readable: list[str], writable: list[str]) -> None:
         _allow(rules, path, _READ_FILE | _READ_DIR | _EXECUTE)
     for path in writable:
         _allow(rules, path, (_READ_FILE | _READ_DIR | _CHANGE) & handled)
-    for path in _DEVICES:
+    for path in DEVICES:
         _allow(rules, path, _READ_FILE | _WRITE_FILE)
     syscall("landlock", LANDLOCK_RESTRICT, rules, 0)
     os.close(rules)
@@ -49,7 +51,7 @@ def restrict_files(readable: list[str], writable: list[str]) -> None:
 
 def _allow(rules: int, path: str, access: int) -> None:
     try:
-        descriptor = os.open(path, os.O_PATH | os.O_CLOEXEC)
+        descriptor = os.open(path, _O_PATH | os.O_CLOEXEC)
     except OSError:
         return
     if not os.path.isdir(path):

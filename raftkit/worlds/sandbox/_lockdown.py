@@ -1,19 +1,21 @@
 """What a world's process gives up before it runs any of the implementation's code.
 
-Each measure is separate. The zygote finds out once, by trying, which of them hold on this machine;
+The zygote finds out once, by trying, which level holds on this machine;
 :mod:`raftkit.worlds.sandbox.isolation` describes the result.
 """
 
 import contextlib
 import os
 import resource
+from collections.abc import Iterator
 
 from raftkit.worlds.sandbox import _linux
+from raftkit.worlds.sandbox._chroot import enter_chroot, prepared_root
 from raftkit.worlds.sandbox._landlock import restrict_files
 from raftkit.worlds.sandbox._root_filesystem import enter_root, visible_paths
 from raftkit.worlds.sandbox._seccomp import install_filter
 from raftkit.worlds.sandbox._spawn_request import SpawnRequest
-from raftkit.worlds.sandbox.isolation import Isolation, Level
+from raftkit.worlds.sandbox.isolation import Level
 
 OPEN_FILES = 64
 BUILD_OPEN_FILES = 1024
@@ -25,17 +27,24 @@ OWN_USER_BASE = 1_800_000_000
 """The first of the unused user ids: above those of any system and of containers."""
 NAMESPACES = (
     _linux.CLONE_NEWNS | _linux.CLONE_NEWPID | _linux.CLONE_NEWNET | _linux.CLONE_NEWIPC | _linux.CLONE_NEWUTS
-    if _linux.IS_KNOWN
-    else 0
 )
 
 
-def leave_namespaces() -> None:
-    """For the keeper: its next child is the first process of a world apart.
+@contextlib.contextmanager
+def prepared(order: SpawnRequest, level: Level) -> Iterator[None]:
+    """For the keeper: do the part that comes before the fork. The world's process must end within the block.
 
     Raises:
         OSError: The kernel does not let us.
     """
+    if level is Level.SEALED:
+        _leave_namespaces()
+    with prepared_root(order) if level is Level.CHROOTED else contextlib.nullcontext():
+        yield
+
+
+def _leave_namespaces() -> None:
+    """The next child of this process is the first process of a world apart."""
     user, group = os.geteuid(), os.getegid()
     if user == 0:
         _linux.unshare(NAMESPACES)
@@ -50,27 +59,26 @@ def leave_namespaces() -> None:
             file.write(text)
 
 
-def lock_down(order: SpawnRequest, isolation: Isolation) -> None:
-    """For the world's process: give everything up that this machine lets one give up.
+def lock_down(order: SpawnRequest, level: Level) -> None:
+    """For the world's process: give up all that a level takes away.
 
     Raises:
         OSError: What worked when it was tried does not work now.
     """
     os.setsid()
     threads = _threads_of_machine() if order.command else 0  # while there is a /proc
-    if isolation.level is Level.SEALED:
+    if level is Level.SEALED:
         enter_root(order)
         if not order.is_build:  # a build must write in the user's folder
             _become_nobody(order)
+    elif level is Level.CHROOTED:
+        enter_chroot(order, _unused_user())
     _bound(order, threads)
-    if not _linux.IS_KNOWN:
-        return
     _linux.give_up_privileges()
-    _linux.hide_memory()  # from other submissions, where neither namespaces nor Landlock do
-    if isolation.level is not Level.LIMITED:
-        if isolation.level is Level.FILTERED and isolation.files:
-            restrict_files(visible_paths(order), [order.command.folder] if order.command else [])
-        install_filter(may_run_programs=order.tools is not None, is_build=order.is_build)
+    _linux.hide_memory()  # from other processes of the same user
+    if level is Level.FILTERED:
+        restrict_files(visible_paths(order), [order.command.folder] if order.command else [])
+    install_filter(may_run_programs=order.tools is not None, is_build=order.is_build)
 
 
 def forbid_processes() -> None:
@@ -78,11 +86,15 @@ def forbid_processes() -> None:
     resource.setrlimit(resource.RLIMIT_NPROC, (0, 0))
 
 
+def _unused_user() -> int:
+    return OWN_USER_BASE + int.from_bytes(os.urandom(3))
+
+
 def _become_nobody(order: SpawnRequest) -> None:
     """If running as root, switch to an unused user, unless that user could not read the implementation."""
     if os.geteuid() != 0:
         return
-    nobody = OWN_USER_BASE + int.from_bytes(os.urandom(3))
+    nobody = _unused_user()
     os.setgroups([])
     os.setegid(nobody)
     os.seteuid(nobody)

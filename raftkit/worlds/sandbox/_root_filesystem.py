@@ -24,7 +24,7 @@ from raftkit.worlds.sandbox._linux import (
 )
 from raftkit.worlds.sandbox._spawn_request import FOLDER_BYTES, FOLDER_FILES, Command, SpawnRequest
 
-_LIBRARIES = (
+LIBRARIES = (
     "/lib",
     "/lib32",
     "/lib64",
@@ -34,7 +34,7 @@ _LIBRARIES = (
     "/usr/local/lib",
     "/etc/ld.so.cache",
 )
-_DEVICES = ("/dev/null", "/dev/zero", "/dev/random", "/dev/urandom")
+DEVICES = ("/dev/null", "/dev/zero", "/dev/random", "/dev/urandom")
 PACKAGE = str(Path(raftkit.__file__).resolve().parent)
 DATA = f"{PACKAGE}/_data"
 """Suites and implementations of an installed raftkit."""
@@ -49,18 +49,23 @@ _MASK = "size=64k,mode=755"
 
 def visible_paths(order: SpawnRequest) -> list[str]:
     """What the implementation may read, outer folders first."""
+    return _outermost(own_paths(order).union(code_paths()))
+
+
+def own_paths(order: SpawnRequest) -> set[str]:
+    """What this process may read, and others may not."""
     own = {path for root in order.roots for path in (_importable(root) if root in _BROAD else [root])}
     if submission := submission_folder(Path(order.path)):
         own.add(str(submission))
-    return _outermost(own.union(code_paths(), order.tools or (), [order.path]))
+    return own.union(order.tools or (), [order.path])
 
 
 @cache
 def code_paths() -> tuple[str, ...]:
     """What any implementation may read. Finding it takes longer than all else here: the zygote does it once."""
     code = {sys.prefix, sys.base_prefix, sys.exec_prefix, PACKAGE, *_added_paths()}
-    mapped = {str(Path(name).parent) for name in _mapped_files()}
-    return tuple(_outermost(code | mapped | set(_LIBRARIES)))
+    mapped = {str(Path(name).parent) for name in mapped_files()}
+    return tuple(_outermost(code | mapped | set(LIBRARIES)))
 
 
 def _importable(folder: str) -> list[str]:
@@ -75,7 +80,7 @@ def _importable(folder: str) -> list[str]:
 def hidden_paths(order: SpawnRequest) -> list[str]:
     """What it may not, although it lies there: never a folder that holds the implementation itself."""
     wanted = {DATA, f"{order.cwd}/.raftkit", *order.hidden}
-    return sorted(path for path in wanted if not any(_is_inside(root, path) for root in order.roots))
+    return sorted(path for path in wanted if not any(is_inside(root, path) for root in order.roots))
 
 
 def enter_root(order: SpawnRequest) -> None:
@@ -84,7 +89,7 @@ def enter_root(order: SpawnRequest) -> None:
     Raises:
         OSError: The kernel does not let us.
     """
-    links = [path for path in _LIBRARIES if os.path.islink(path)]
+    links = [path for path in LIBRARIES if os.path.islink(path)]
     visible = [path for path in visible_paths(order) if path not in links]
     mount("none", "/", flags=MS_REC | MS_PRIVATE)
     mount("raftkit", _BUILD, "tmpfs", options="size=1m,mode=755")
@@ -93,9 +98,9 @@ def enter_root(order: SpawnRequest) -> None:
     os.chdir("/")
     for link in links:
         _link(link)
-    for path in (*visible, *_DEVICES):
+    for path in (*visible, *DEVICES):
         _show(path)
-    if bundled := [root for root in order.roots if _is_inside(root, DATA)]:
+    if bundled := [root for root in order.roots if is_inside(root, DATA)]:
         _mask(DATA)
         for root in bundled:  # one of raftkit's own implementations, inside of what is hidden
             _show(root)
@@ -172,7 +177,7 @@ def _added_paths() -> list[str]:
     return [str(Path(path).resolve()) for path in given if path and Path(path).is_dir()]
 
 
-def _mapped_files() -> list[str]:
+def mapped_files() -> list[str]:
     """The files that this process runs from, C libraries among them."""
     try:
         lines = Path("/proc/self/maps").read_text().splitlines()
@@ -191,10 +196,11 @@ def _outermost(paths: set[str]) -> list[str]:
     for path in sorted(paths):
         if path in _BROAD or not os.path.exists(path):
             continue
-        if not any(_is_inside(path, other) for other in kept):
+        if not any(is_inside(path, other) for other in kept):
             kept.append(path)
     return kept
 
 
-def _is_inside(path: str, folder: str) -> bool:
+def is_inside(path: str, folder: str) -> bool:
+    """Whether a path is a folder or lies below it, by their names alone."""
     return path == folder or path.startswith(folder.rstrip("/") + "/")

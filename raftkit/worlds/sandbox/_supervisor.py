@@ -13,7 +13,7 @@ from typing import NoReturn
 from raftkit.support.processes.fork import highest_descriptor
 from raftkit.support.processes.frames import ChildPipe, encode
 from raftkit.worlds.sandbox import _linux
-from raftkit.worlds.sandbox._lockdown import leave_namespaces, lock_down
+from raftkit.worlds.sandbox._lockdown import lock_down, prepared
 from raftkit.worlds.sandbox._messages import DUMP_SIGNAL, Broken, ToChild
 from raftkit.worlds.sandbox._spawn_request import (
     Exited,
@@ -23,7 +23,7 @@ from raftkit.worlds.sandbox._spawn_request import (
     SpawnRequest,
 )
 from raftkit.worlds.sandbox.child import Serve
-from raftkit.worlds.sandbox.isolation import Isolation, Level
+from raftkit.worlds.sandbox.isolation import Level
 
 REQUESTS, ANSWERS, FAULTS = 3, 4, 5
 """Descriptors of the world's process; it has these and the usual three."""
@@ -31,26 +31,24 @@ LIFELINE = 6
 """A pipe from the keeper, which the world's process has only until it is locked in."""
 
 
-def supervise(order: SpawnRequest, isolation: Isolation, descriptors: list[int], serve: Serve) -> NoReturn:
+def supervise(order: SpawnRequest, level: Level, descriptors: list[int], serve: Serve) -> NoReturn:
     """Start the world's process, and report its start and its end."""
     requests, answers, teller, faults, output = descriptors
     try:
         signal.signal(signal.SIGCHLD, signal.SIG_DFL)
-        if _linux.IS_KNOWN:
-            _linux.die_with_parent(signal.SIGKILL)
-            _linux.adopt_orphans()
-        if isolation.level is Level.SEALED:
-            leave_namespaces()
-        lifeline, _ = os.pipe()  # the other end stays open until the keeper ends
-        os.set_blocking(lifeline, False)
-        pid = os.fork()
-        if pid == 0:
-            _live(order, isolation, serve, requests, answers, faults, output, lifeline)
-        for descriptor in (requests, answers, faults, output, lifeline):
-            os.close(descriptor)
-        _tell(teller, ProcessSpawned(pid))
-        _, status, usage = os.wait4(pid, 0)
-        _end_orphans()
+        _linux.die_with_parent(signal.SIGKILL)
+        _linux.adopt_orphans()
+        with prepared(order, level):
+            lifeline, _ = os.pipe()  # the other end stays open until the keeper ends
+            os.set_blocking(lifeline, False)
+            pid = os.fork()
+            if pid == 0:
+                _live(order, level, serve, requests, answers, faults, output, lifeline)
+            for descriptor in (requests, answers, faults, output, lifeline):
+                os.close(descriptor)
+            _tell(teller, ProcessSpawned(pid))
+            _, status, usage = os.wait4(pid, 0)
+            _end_orphans()
         _tell(teller, Exited(status, usage.ru_utime + usage.ru_stime))
     except BaseException as error:
         _tell(teller, SpawnFailed(f"{type(error).__name__}: {error}"))
@@ -81,7 +79,7 @@ def _end_orphans() -> None:
 
 def _live(
     order: SpawnRequest,
-    isolation: Isolation,
+    level: Level,
     serve: Serve,
     requests: int,
     answers: int,
@@ -97,7 +95,7 @@ def _live(
             2: output,
             LIFELINE: lifeline,
         }
-        become_program(order, isolation, usual if order.command is None else usual | {3: faults})
+        become_program(order, level, usual if order.command is None else usual | {3: faults})
     try:
         _hold(
             {REQUESTS: requests, ANSWERS: answers, FAULTS: faults, LIFELINE: lifeline, 1: output, 2: output}
@@ -106,7 +104,7 @@ def _live(
         try:
             faulthandler.enable(file=FAULTS, all_threads=True)
             faulthandler.register(DUMP_SIGNAL, file=FAULTS, all_threads=True)
-            lock_down(order, isolation)
+            lock_down(order, level)
             _die_with_keeper()
         except Exception:
             link.send(Broken(traceback.format_exc(), ours=True))
@@ -116,11 +114,11 @@ def _live(
         os._exit(0)
 
 
-def become_program(order: SpawnRequest, isolation: Isolation, descriptors: dict[int, int]) -> NoReturn:
+def become_program(order: SpawnRequest, level: Level, descriptors: dict[int, int]) -> NoReturn:
     """Become a program in another language, locked in like a world."""
     try:
         _hold(descriptors)
-        lock_down(order, isolation)
+        lock_down(order, level)
         _die_with_keeper()
         if (command := order.command) is not None:
             os.chdir(order.cwd)
@@ -137,8 +135,7 @@ def _die_with_keeper() -> None:
 
     No signal is sent for a keeper that has died already. In a namespace, only its closed pipe tells of that.
     """
-    if _linux.IS_KNOWN:
-        _linux.die_with_parent(signal.SIGKILL)
+    _linux.die_with_parent(signal.SIGKILL)
     with contextlib.suppress(BlockingIOError):
         os.read(LIFELINE, 1)
         os._exit(0)

@@ -151,7 +151,7 @@ def _survives(source: bytes, path: str, instrument: Instrumentation) -> bool:
     reading, writing = os.pipe()
     if os.fork() == 0:
         resource.setrlimit(resource.RLIMIT_CPU, (COMPILE_SECONDS, COMPILE_SECONDS))
-        with contextlib.suppress(ValueError):  # macOS refuses
+        with contextlib.suppress(ValueError):  # a lower limit stays
             resource.setrlimit(resource.RLIMIT_AS, (COMPILE_BYTES, COMPILE_BYTES))
         try:
             compile_source(source, path, instrument)

@@ -9,15 +9,18 @@ import subprocess
 import sys
 import tempfile
 import threading
+from collections.abc import Iterator
 from typing import IO
 
 import msgspec
 
-from raftkit.errors import RaftkitError
+from raftkit.errors import NoIsolation, RaftkitError
 from raftkit.support.processes.frames import HEAD_BYTES, encode
 from raftkit.support.processes.group import wait_for_end
 from raftkit.support.processes.one_core import leave_core
 from raftkit.support.processes.own_work import own_work
+from raftkit.worlds.sandbox import _linux
+from raftkit.worlds.sandbox._chroot import ROOTS
 from raftkit.worlds.sandbox._spawn_request import SpawnRequest
 from raftkit.worlds.sandbox.isolation import Isolation, Level
 
@@ -93,6 +96,7 @@ class ZygoteClient:
         """Have a process made; what comes out of its keeper says how that went.
 
         Raises:
+            NoIsolation: Isolation does not hold here.
             RaftkitError: No zygote can be started.
         """
         with self._spawning:
@@ -105,6 +109,9 @@ class ZygoteClient:
                     pipes.close()
                     self.close()
                     trouble = error
+                except NoIsolation:
+                    pipes.close()
+                    raise
         raise RaftkitError(f"no process for the implementation can be started: {trouble}")
 
     def start(self) -> None:
@@ -120,7 +127,7 @@ class ZygoteClient:
                 pass_fds=(theirs.fileno(),),
                 preexec_fn=leave_core,
                 env={"PYTHONHASHSEED": "0"}
-                | {name: os.environ[name] for name in _KEPT if name in os.environ},
+                | {name: os.environ[name] for name in (*_KEPT, ROOTS) if name in os.environ},
             )
         self._socket = ours
 
@@ -130,6 +137,9 @@ class ZygoteClient:
         Raises:
             OSError: It died of it.
         """
+        if not _linux.IS_KNOWN:
+            reason = f"raftkit has no sandbox for {sys.platform} {_linux.MACHINE}"
+            return Isolation(Level.LIMITED, False, (reason,))
         self.start()
         if self._isolation is None:
             assert self._socket is not None
@@ -171,7 +181,7 @@ class ZygoteClient:
         self._zygote = self._socket = self._isolation = None
 
     def _send(self, order: SpawnRequest, pipes: Pipes) -> None:
-        self.isolation()
+        self.isolation().require()  # every isolated process begins here, so no caller can forget it
         assert self._socket is not None
         data = encode(order)
         socket.send_fds(self._socket, [data[:HEAD_BYTES]], pipes.theirs)
@@ -206,10 +216,21 @@ if hasattr(os, "fork"):
     os.register_at_fork(after_in_child=_forget_zygotes)
 
 
+@contextlib.contextmanager
+def allowing_chroot() -> Iterator[None]:
+    """During the block, this process and its children may use the level *chrooted*; see ``_chroot.py``."""
+    with tempfile.TemporaryDirectory(prefix="raftkit-roots-", ignore_cleanup_errors=True) as folder:
+        close_zygote()  # it has chosen its level
+        os.environ[ROOTS] = os.path.realpath(folder)
+        try:
+            yield
+        finally:
+            del os.environ[ROOTS]
+            close_zygote()
+
+
 def isolation_here() -> Isolation:
     """How far an implementation can be locked in on this machine; takes the zygote's start, a second at most."""
-    if not hasattr(os, "fork"):
-        return Isolation(Level.NONE, False, ("this system cannot fork a process",))
     try:
         return zygote_client.isolation()
     except OSError as error:

@@ -1,25 +1,28 @@
-"""How far an implementation can be locked in on this machine, and what stays possible."""
+"""How far an implementation can be isolated on this machine, and whether that is enough to run it."""
 
 from enum import StrEnum
 
 import msgspec
+
+from raftkit.errors import NoIsolation
 
 
 class Level(StrEnum):
     """How a world's process is locked in, strongest first."""
 
     SEALED = "sealed"  # namespaces and a root of its own, a system call filter, limits
-    FILTERED = "filtered"  # a system call filter, files where the kernel has Landlock, limits
-    LIMITED = "limited"  # limits on memory, processor time and files; nothing is hidden
-    NONE = "none"  # no process of its own can be had at all
+    CHROOTED = "chrooted"  # a root of copies, an unused user, a system call filter, limits; for Gradescope
+    FILTERED = "filtered"  # Landlock, a system call filter, limits
+    LIMITED = "limited"  # none of these works, so nothing runs
+    NONE = "none"  # the process that tries them cannot be started
 
 
 class Isolation(msgspec.Struct, frozen=True):
-    """What holds here.
+    """What this machine offers.
 
     Attributes:
-        files: Whether files that it has no need of are out of its reach.
-        reasons: Why it is not more, a sentence each; empty when it is all.
+        files: Whether files that the implementation has no need of are out of its reach.
+        reasons: Why each stronger level does not work.
     """
 
     level: Level
@@ -27,15 +30,21 @@ class Isolation(msgspec.Struct, frozen=True):
     reasons: tuple[str, ...] = ()
 
     @property
-    def warning(self) -> str:
-        """The warning for a user who relies on this isolation; empty at the strongest level."""
-        if self.level is Level.SEALED:
-            return ""
-        can = {
-            Level.FILTERED: "reach suites and other files" if not self.files else "",
-            Level.LIMITED: "read and write files, and use the network",
-        }.get(self.level, "do everything that you can")
-        gap = (
-            f"the implementation can {can}" if can else "the implementation shares this machine's namespaces"
-        )
-        return f"--isolate is weaker on this machine ({self.level}): {gap}; " + "; ".join(self.reasons)
+    def holds(self) -> bool:
+        """Whether untrusted code may run here. If not, every command that would isolate it refuses."""
+        return self.files and self.level not in (Level.LIMITED, Level.NONE)
+
+    def require(self) -> None:
+        """Raise ``NoIsolation``, unless isolation holds."""
+        if not self.holds:
+            raise NoIsolation(self.refusal("leave out --isolate, or replay with --no-isolate"))
+
+    def refusal(self, way_out: str) -> str:
+        """Return the message of a command that refuses to run, because isolation does not hold."""
+        lines = [
+            "this machine cannot isolate the code, which could then read and delete files",
+            *self.reasons,
+            "try: Linux with namespaces or Landlock (raftkit docs isolation)",
+            f"     if you trust the code, {way_out}",
+        ]
+        return "\n  ".join(lines)

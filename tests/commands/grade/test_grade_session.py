@@ -53,7 +53,7 @@ def test_a_look_estimates_the_time_of_both_ways(
     folder: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Two runs of cost 3 on two cores; with the audit, each costs a claim and half a usual run."""
-    monkeypatch.setattr("raftkit.commands.grade.session.isolation_line", lambda: ("sealed", ""))
+    monkeypatch.setattr("raftkit.commands.grade.session.isolation_level", lambda: "sealed")
     assert look(folder, "-j", "2", "--audit", "50%") == 0
     assert "     5 min   by default\n     4 min   with --audit 50%\n" in capsys.readouterr().out
     assert look(folder, "--trust") == 0

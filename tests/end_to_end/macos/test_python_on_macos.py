@@ -23,10 +23,10 @@ def test_the_lab_runs_without_what_only_linux_has(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_doctor_finds_limits_but_little_isolation(tmp_path: Path) -> None:
+def test_doctor_finds_limits_but_no_isolation(tmp_path: Path) -> None:
     report = run_on_macos("doctor", cwd=tmp_path).stdout
     assert "have no effect" not in report
-    assert re.search("--isolate +limited", report)
+    assert re.search("missing --isolate +refused", report)
 
 
 STATES = """

@@ -12,6 +12,7 @@ from functools import partial
 from pathlib import Path
 
 import pytest
+from container import at_level
 from go_runs import Run
 from variants import LAB, LIMITS, VARIANTS, make_variant, needs_go
 
@@ -21,8 +22,9 @@ from raftkit.model import USUAL_MODE, Clock, Verdict
 from raftkit.runner.child.watchdog import Watchdog
 from raftkit.worlds.go import GoWorld, IsolatedGoProcess, _build, _isolated_build, build, build_instrumented
 from raftkit.worlds.messages import CreateServer, LogLine
-from raftkit.worlds.sandbox import FOLDER_BYTES, FOLDER_FILES, Level, _locked_process, isolation_here
-from raftkit.worlds.sandbox._zygote_client import ZygoteClient
+from raftkit.worlds.sandbox import FOLDER_BYTES, FOLDER_FILES, Level, isolation_here
+from raftkit.worlds.sandbox._chroot import ROOTS
+from raftkit.worlds.sandbox._lockdown import OWN_USER_BASE
 
 pytestmark = [
     needs_go,
@@ -53,6 +55,9 @@ class Course:
         """Return what server 0 prints while it is made."""
         root = self.location.roots[0]
         (root / "order").write_text("\n".join(map(str, order)))
+        if ROOTS in os.environ:  # a root has a copy of the last order
+            for copy in Path(os.environ[ROOTS]).iterdir():
+                shutil.rmtree(copy)
         watch = partial(Watchdog, replace(LIMITS, idle_seconds=60.0))  # a disk may be slow
         process = IsolatedGoProcess(
             self.program,
@@ -87,17 +92,10 @@ def course(tmp_path_factory: pytest.TempPathFactory) -> Course:
     return Course(folder, location, build(location, Clock.VIRTUAL, isolate=True))
 
 
-@pytest.fixture(scope="module", params=[Level.SEALED, Level.FILTERED])
+@pytest.fixture(params=[Level.SEALED, Level.CHROOTED, Level.FILTERED])
 def level(request: pytest.FixtureRequest) -> Iterator[Level]:
-    client = ZygoteClient(request.param)
-    try:
-        if client.isolation().level is not request.param or not client.isolation().files:
-            pytest.skip(f"this machine is {client.isolation()}")
-        with pytest.MonkeyPatch.context() as patch:
-            patch.setattr(_locked_process, "zygote_client", client)
-            yield request.param
-    finally:
-        client.close()
+    with at_level(request.param):
+        yield request.param
 
 
 # -- When it runs
@@ -176,6 +174,12 @@ def test_a_build_includes_no_other_file(level: Level, tmp_path: Path) -> None:
     assert "Zebra" not in str(refused.value)
     with pytest.raises(ContractError, match="Zebra"):
         build(location, Clock.VIRTUAL)
+
+
+def test_the_autograder_builds_as_another_user(tmp_path: Path) -> None:
+    with at_level(Level.CHROOTED):
+        program = build(copy_lab(tmp_path, {}), Clock.VIRTUAL, isolate=True)
+    assert program.stat().st_uid >= OWN_USER_BASE
 
 
 def test_links_and_replacements_stay_in_the_module(course: Course, tmp_path: Path) -> None:

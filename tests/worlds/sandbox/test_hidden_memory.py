@@ -1,20 +1,20 @@
-"""What runs beside a submission cannot look into it, also where the kernel has neither namespaces nor Landlock for us."""
+"""What runs beside a submission cannot look into it, also where the kernel has no namespaces for us."""
 
 import ctypes
 import os
 from pathlib import Path
 
 import pytest
+from container import has_level
 
-from raftkit.worlds.sandbox import Isolation, Level
-from raftkit.worlds.sandbox import _linux as linux
+from raftkit.worlds.sandbox import Level
 from raftkit.worlds.sandbox._lockdown import lock_down
 from raftkit.worlds.sandbox._spawn_request import SpawnRequest
 
 PR_GET_DUMPABLE = 3
 
 
-@pytest.mark.skipif(not linux.IS_KNOWN, reason="this is no Linux that we know")
+@pytest.mark.skipif(not has_level(Level.FILTERED), reason="this machine has no Landlock")
 @pytest.mark.filterwarnings("ignore:This process .* is multi-threaded:DeprecationWarning")  # by xdist
 def test_a_worlds_process_shows_its_memory_to_nobody(tmp_path: Path) -> None:
     """Processes of one user may otherwise read each other."""
@@ -25,7 +25,7 @@ def test_a_worlds_process_shows_its_memory_to_nobody(tmp_path: Path) -> None:
     if child == 0:
         code = 99
         try:
-            lock_down(order, Isolation(Level.LIMITED, False, ()))
+            lock_down(order, Level.FILTERED)
             code = ctypes.CDLL(None).prctl(PR_GET_DUMPABLE)
         finally:
             os._exit(code)

@@ -1,13 +1,15 @@
-"""How far one can be locked in: each level holds what it says, and what is missing is said."""
+"""How far one can be locked in: each level holds what it says."""
 
 import time
+from contextlib import closing
 from functools import partial
 from pathlib import Path
 
 import pytest
+from container import at_level
 
 from raftkit.contract import locate
-from raftkit.errors import ContractError, RunFailed
+from raftkit.errors import ContractError, NoIsolation, RunFailed
 from raftkit.model import Limits, Verdict
 from raftkit.runner.child.watchdog import Watchdog
 from raftkit.worlds.messages import Answer, CreateServer, LogLine, Role
@@ -17,7 +19,6 @@ from raftkit.worlds.sandbox import (
     SandboxProcess,
     SandboxWorld,
     _locked_process,
-    isolation_here,
     spawn_request_for,
 )
 from raftkit.worlds.sandbox._zygote_client import ZygoteClient
@@ -25,18 +26,13 @@ from raftkit.worlds.sandbox._zygote_client import ZygoteClient
 HOSTILE = Path(__file__).parent / "hostile"
 REFERENCE = Path(__file__).parents[3] / "impls/reference/raft.py"
 LIMITS = Limits(idle_seconds=2.0)
-OURS = isolation_here()
 
 
-@pytest.fixture(params=[Level.SEALED, Level.FILTERED, Level.LIMITED])
-def level(request, monkeypatch):
+@pytest.fixture(params=[Level.SEALED, Level.CHROOTED, Level.FILTERED])
+def level(request):
     """Each level that this machine has."""
-    zygote_client = ZygoteClient(request.param)
-    if zygote_client.isolation().level is not request.param:
-        pytest.skip(f"this machine is {zygote_client.isolation().level}")
-    monkeypatch.setattr(_locked_process, "zygote_client", zygote_client)
-    yield request.param
-    zygote_client.close()
+    with at_level(request.param):
+        yield request.param
 
 
 def what_it_says(name: str) -> list[str]:
@@ -60,32 +56,37 @@ def test_sockets_and_processes(level):
     """Refused by the filter wherever there is one; processes by a limit of their own as well."""
     lines = what_it_says("opens_sockets.py")
     assert lines
-    if level is not Level.LIMITED:
-        assert [line for line in lines if "ESCAPED" in line] == []
+    assert [line for line in lines if "ESCAPED" in line] == []
 
 
 @pytest.mark.slow
 def test_files(level):
-    """A root of its own or Landlock; without either, files are open, and the warning says so."""
     lines = what_it_says("reads_suites.py")
-    escaped = [line for line in lines if "ESCAPED" in line]
-    if level is Level.LIMITED:
-        assert escaped
-    else:
-        assert escaped == []
+    assert lines
+    assert [line for line in lines if "ESCAPED" in line] == []
 
 
-def test_nothing_is_said_where_all_of_it_holds():
-    """A warning is for what is missing."""
-    assert Isolation(Level.SEALED, True).warning == ""
+@pytest.mark.slow
+def test_no_process_is_made_where_isolation_does_not_hold(monkeypatch):
+    """This is the last guard, for a caller that has not asked."""
+    with closing(ZygoteClient(Level.LIMITED)) as zygote_client:
+        monkeypatch.setattr(_locked_process, "zygote_client", zygote_client)
+        with pytest.raises(NoIsolation):
+            what_it_says("reads_suites.py")
 
 
-@pytest.mark.parametrize("level_name", [Level.FILTERED, Level.LIMITED, Level.NONE])
-def test_what_is_missing_is_said(level_name):
-    """Loud, once a run, and with the reason."""
-    warning = Isolation(level_name, False, ("unshare: Operation not permitted",)).warning
-    assert warning.startswith(f"--isolate is weaker on this machine ({level_name.value}): ")
-    assert "unshare: Operation not permitted" in warning
+@pytest.mark.parametrize(
+    ("level_name", "files", "holds"),
+    [
+        (Level.SEALED, True, True),
+        (Level.FILTERED, True, True),
+        (Level.FILTERED, False, False),
+        (Level.LIMITED, False, False),
+        (Level.NONE, False, False),
+    ],
+)
+def test_isolation_holds_only_if_files_are_out_of_reach(level_name, files, holds):
+    assert Isolation(level_name, files).holds is holds
 
 
 @pytest.mark.slow

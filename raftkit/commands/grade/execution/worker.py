@@ -10,6 +10,8 @@ from functools import cache
 from pathlib import Path
 from typing import TypeAlias
 
+import msgspec
+
 from raftkit.commands.grade.course_tests.message_check import PassedRun, check_messages
 from raftkit.commands.grade.course_tests.runs import (
     CourseBuilds,
@@ -21,7 +23,7 @@ from raftkit.commands.grade.course_tests.runs import (
 from raftkit.commands.grade.execution.machine_health import machine_problem, possible_machine_fault
 from raftkit.commands.grade.gradebook import STARVED
 from raftkit.commands.grade.submissions.layers import spec_for
-from raftkit.errors import ContractError, MachineFault, Refusal
+from raftkit.errors import ContractError, MachineFault, NoIsolation, Refusal
 from raftkit.model import MACHINE_FAULT, SCHEDULE, Failure, Result, RunMode, Verdict
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient, never_cancel
@@ -35,6 +37,7 @@ from raftkit.runs.batch.workers.task import RunTask, TaskOutcome
 from raftkit.support.machine_faults import fault_of
 from raftkit.support.paths import TRACE_FILE
 from raftkit.worlds.go import find_toolchain
+from raftkit.worlds.sandbox import Isolation, Level
 
 
 class Placement(StrEnum):
@@ -86,7 +89,10 @@ VENDOR_IT = (
     "run `go mod tidy` and `go mod vendor` in the folder with go.mod, and submit the lab with its vendor/ folder. "
     "Or ask the course staff to download the modules to the grading machine"
 )
-_PRINT_ISOLATION = "from raftkit.worlds.sandbox import isolation_here; print(isolation_here().level)"
+_PRINT_ISOLATION = (
+    "import msgspec; from raftkit.worlds.sandbox import isolation_here; "
+    "print(msgspec.json.encode(isolation_here()).decode())"
+)
 
 
 class GradingWorker:
@@ -116,6 +122,7 @@ class GradingWorker:
         Raises:
             RunCancelled: ``should_stop`` said so.
             OSError: The trace's folder cannot be made.
+            NoIsolation: This machine cannot isolate submissions.
             ClusterError: This machine isolates submissions in another way than expected, or lacks Go.
         """
         if self._isolation and task.mode.isolate:
@@ -232,11 +239,14 @@ def _for_student(error: ContractError, task: GradingTask) -> ContractError:
 
 
 def _require_isolation(wanted: str) -> None:
-    if (found := _isolation_level()) != wanted:
+    isolation = _isolation_of_machine()
+    if not isolation.holds:
+        raise NoIsolation(isolation.refusal("add --trust"))
+    if isolation.level != wanted:
         raise ClusterError(
             "a worker's machine has a different isolation level from this machine\n"
             f"  expected   {wanted}\n"
-            f"  observed   {found}\n"
+            f"  observed   {isolation.level}\n"
             "  try        run `raftkit doctor` there: it shows what is missing"
         )
 
@@ -253,10 +263,13 @@ def _require_go() -> None:
 
 
 @cache
-def _isolation_level() -> str:
-    """Return this machine's level of isolation. A separate process finds it out, so that nothing stays behind."""
+def _isolation_of_machine() -> Isolation:
+    """A separate process finds it out, so that nothing stays behind."""
     command = [sys.executable, "-P", "-c", _PRINT_ISOLATION]
-    return subprocess.run(command, capture_output=True, text=True, check=False).stdout.strip() or "none"
+    answer = subprocess.run(command, capture_output=True, check=False).stdout
+    if not answer:
+        return Isolation(Level.NONE, False, ("the process that tested the isolation died",))
+    return msgspec.json.decode(answer, type=Isolation)
 
 
 def lost_outcome(task: GradingTask) -> GradingOutcome:

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Any, Generic, TypeVar
 
+from raftkit.errors import NoIsolation
 from raftkit.report.screen.terminal import print_error
 from raftkit.runs.batch.dask.bundle import Bundle
 from raftkit.runs.batch.dask.version_check import ClusterError, EngineVersion, engine, require_same_version
@@ -82,6 +83,7 @@ class DaskCluster:
 
         Raises:
             ClusterError: The cluster is gone, or ``work`` has raised an exception.
+            NoIsolation: A worker cannot isolate the code.
         """
         waiting, ended = iter(tasks), queue.SimpleQueue[Any]()
         under_way: dict[str, tuple[Any, Bundle, _Task]] = {}
@@ -153,6 +155,8 @@ class DaskCluster:
             error = future.exception()
             if isinstance(error, KilledWorker):
                 return None
+            if isinstance(error, NoIsolation):
+                raise NoIsolation(f"a worker of {self.address} says:\n{error}")
             raise ClusterError(f"a worker of {self.address} failed: {type(error).__name__}: {error}")
         raise self._lost_scheduler()
 

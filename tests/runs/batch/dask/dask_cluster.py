@@ -6,7 +6,7 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -50,12 +50,16 @@ class LocalDaskCluster:
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LocalDaskCluster]:
     """One for each file: even an idle cluster takes an eighth of a core from all later tests."""
+    yield from start_cluster(tmp_path_factory.mktemp("dask"))
+
+
+def start_cluster(folder: Path, launcher: Sequence[str] = ()) -> Iterator[LocalDaskCluster]:
+    """Yield a cluster, and end it. ``launcher`` is a command that runs Dask's."""
     distributed = pytest.importorskip("distributed", reason=WITHOUT_DASK)
-    folder = tmp_path_factory.mktemp("dask")
     file = folder / "scheduler.json"
     name, mark = MARK.split("=")
     environment = {**os.environ, "PYTHONPATH": str(ROOT), name: mark}
-    dask = [sys.executable, "-P", "-m", "dask"]
+    dask = [*launcher, sys.executable, "-P", "-m", "dask"]
     address = [
         "--host",
         "127.0.0.1",
