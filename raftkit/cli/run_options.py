@@ -97,6 +97,10 @@ class CommonOptions:
 
     def complete_mode(self, mode: RunMode) -> RunMode:
         """Add these options to the mode that a command has made of its other options."""
+        if self.isolate:
+            from raftkit.worlds.sandbox import isolation_here
+
+            isolation_here().require()
         return replace(
             mode, isolate=self.isolate, fail_on_remarks=self.fail_on_remarks, schedule=self.schedule
         )

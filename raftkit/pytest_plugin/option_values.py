@@ -38,6 +38,10 @@ def parse_settings(config: pytest.Config, session_folder: Path) -> Settings:
         implementation = given_implementation or default_implementation(start_folder)
         location = locate(implementation, impls=impls_dir(), cwd=start_folder)
         require_utf8_paths(location.spec)
+        if given_value(config, "--isolate"):
+            from raftkit.worlds.sandbox import isolation_here
+
+            isolation_here().require()
     except RaftkitError as error:
         raise pytest.UsageError(str(error)) from None
 

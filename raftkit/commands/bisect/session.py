@@ -52,6 +52,10 @@ def run_bisect(labels: tuple[str, str], neighbours: int, options: BatchOptions) 
     if not (tests := matching_tests(options.names, options.fits)):
         print_error("no test matches")
         return Exit.NOTHING
+    if options.mode.isolate:
+        from raftkit.worlds.sandbox import isolation_here
+
+        isolation_here().require()
     with interrupt_on_signals(), ExitStack() as stack:
         pool = stack.enter_context(closing(open_pool(SuiteWorker, options.jobs, options.dask, forks=True)))
         progress = begin(*_plan(labels, tests, options, stack), pool.jobs)
@@ -61,10 +65,6 @@ def run_bisect(labels: tuple[str, str], neighbours: int, options: BatchOptions) 
 def _run(compared: Bisect, options: BatchOptions, pool: Pool[BatchTask]) -> int:
     progress = compared.progress
     say(first_lines(progress, pool.jobs, compared.labels))
-    if progress.spec.mode.isolate:
-        from raftkit.runner.setup.isolation import isolation_warnings
-
-        say((f"warning: {text}", "yellow") for text in isolation_warnings())
     with (
         closing(open_view()) as view,
         BatchLoop(progress, pool, TaskFiles.of(progress.spec), [view], StopCondition()) as loop,
