@@ -1,10 +1,12 @@
 """Makes all tests independent of chance and of the shell that has started them, and keeps them cheap."""
 
+import functools
 import gc
 import os
 import signal
 import sysconfig
 from collections.abc import Generator, Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -68,6 +70,19 @@ def pytest_collection() -> Generator[None, object, object]:
         gc.freeze()
         gc.enable()
         gc.set_threshold(YOUNG_OBJECTS)
+
+
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    if item.get_closest_marker("sandbox") and not _isolation_holds():
+        pytest.skip("isolation does not hold on this machine")
+
+
+@functools.cache
+def _isolation_holds() -> bool:
+    from raftkit.worlds.sandbox._zygote_client import ZygoteClient
+
+    with closing(ZygoteClient()) as client:  # some tests count the processes that are left
+        return client.isolation().holds
 
 
 @pytest.fixture(scope="session", autouse=True)

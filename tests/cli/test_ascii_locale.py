@@ -38,6 +38,7 @@ def python(*arguments: str, cwd: Path) -> str:
 
 
 @pytest.mark.nightly
+@pytest.mark.sandbox
 def test_a_roster_is_graded(tmp_path):
     (tmp_path / "class").mkdir()
     shutil.copy(impls_dir() / "reference/raft.py", tmp_path / "class/one.py")

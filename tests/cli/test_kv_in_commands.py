@@ -61,6 +61,7 @@ def test_live_logs_call_a_clerk_by_its_name(tmp_path: Path) -> None:
     assert set(re.findall(r"s  (\w+) +PRNT +calls", printed)) == {"C0", "C1", "C2"}
 
 
+@pytest.mark.sandbox
 def test_an_isolated_service_is_blamed_too(tmp_path: Path) -> None:
     write(tmp_path, raft=RAFT, kv=WRONG)
     assert FIRST_LINE in run_raftkit("test", TEST, "--seed", "1", "--isolate", "-j", "1", cwd=tmp_path).stdout
@@ -74,6 +75,7 @@ def test_commands_for_a_raft_refuse_a_service(tmp_path: Path, words: tuple[str, 
 
 
 @pytest.mark.nightly
+@pytest.mark.sandbox
 def test_a_grading_gives_points_only_for_the_layers_that_were_handed_in(tmp_path: Path) -> None:
     students = {
         "both": {"raft": RAFT, "kv": SERVICE},

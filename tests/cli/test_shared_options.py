@@ -51,6 +51,7 @@ def parsed(monkeypatch: pytest.MonkeyPatch) -> list[Any]:
 
 @pytest.mark.parametrize("stop", ["-x", "--fail-fast", "--until-fail"])
 @pytest.mark.parametrize("command", ["test", "stress", "chaos", "gotest"])
+@pytest.mark.sandbox
 def test_each_command_reads_the_common_options(command: str, stop: str, parsed: list[Any]) -> None:
     common = "--impl reference -p 3 -q --isolate --fail-on-warnings --schedule 6 --test-limit 7s --memory-limit 2GiB"
     assert run([command, *common.split(), stop]) == Exit.PASSED

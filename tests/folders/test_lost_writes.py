@@ -166,6 +166,7 @@ def test_a_bug_beside_correct_storage_is_not_blamed_on_a_lost_write(run_skeleton
 
 
 @pytest.mark.slow
+@pytest.mark.sandbox
 def test_isolation_gives_the_same_trace(run_skeleton: Run) -> None:
     plain, isolated = (run_skeleton("TestAllServersDisk", "posix", isolate=each) for each in (False, True))
     assert (isolated.verdict, isolated.trace_digest) == (Verdict.PASSED, plain.trace_digest)

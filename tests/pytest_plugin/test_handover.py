@@ -54,6 +54,7 @@ def test_a_worker_gets_every_field_and_parses_nothing(pytester: pytest.Pytester,
 
 
 @pytest.mark.slow
+@pytest.mark.sandbox
 def test_the_command_and_plain_pytest_make_the_same_settings(
     pytester: pytest.Pytester, write, monkeypatch: pytest.MonkeyPatch
 ) -> None:

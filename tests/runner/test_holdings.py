@@ -27,6 +27,7 @@ WEAK = (
 @pytest.mark.parametrize(
     "mode", [RunMode(), RunMode(isolate=True), RunMode(apart=True)], ids=["here", "isolated", "apart"]
 )
+@pytest.mark.sandbox
 def test_a_chain_of_old_logs(tmp_path: Path, mode: RunMode) -> None:
     """By whatever way the objects are reached."""
     result = run(wrong(tmp_path, (CUT, KEPT)), mode, TEST, suite=SUITE)

@@ -23,6 +23,7 @@ def told(folder: Path) -> list[LockOverCall]:
 
 
 @pytest.mark.parametrize("mode", [RunMode(), RunMode(isolate=True)], ids=["here", "isolated"])
+@pytest.mark.sandbox
 def test_a_lock_over_a_call_to_a_server_that_does_not_answer(tmp_path: Path, mode: RunMode) -> None:
     """Who holds it and what for, who waits, and how long."""
     result = run(wrong(tmp_path, (CALL, HELD)), mode, "TestReElection2A")

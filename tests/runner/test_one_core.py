@@ -81,6 +81,7 @@ def test_nothing_moves_outside_a_test_or_without_the_folders(
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("isolate", "cores"), [(True, {1}), (False, {len(ALL)})])
+@pytest.mark.sandbox
 def test_only_servers_in_other_processes_make_a_run_take_a_core(isolate: bool, cores: set[int]) -> None:
     mode = RunMode(isolate=isolate, apart=True, clock=Clock.VIRTUAL)
     request = RunRequest(

@@ -67,6 +67,7 @@ BUSY_HARNESS = "{repeat: 950, steps: [{repeat: 1000, steps: [{sleep: 0ms}]}]}"
 
 @pytest.mark.slow
 @pytest.mark.parametrize("isolate", [False, True])
+@pytest.mark.sandbox
 def test_the_time_of_the_harness_is_not_the_implementations(tmp_path, isolate):
     """The limit is three heartbeats: the time since the last one is not divided yet, and a sample may be unlucky."""
     result = run(tmp_path, "pass", BUSY_HARNESS, Limits(cpu_seconds=1.5), RunMode(isolate=isolate))
@@ -165,6 +166,7 @@ def test_the_time_of_a_process_that_still_runs_is_counted():
 
 @pytest.mark.nightly
 @pytest.mark.parametrize("options", [["-j", "2"], ["--isolate", "--apart"]])
+@pytest.mark.sandbox
 def test_the_last_line_has_all_processor_time_of_the_command(tmp_path, options):
     command = [
         sys.executable,

@@ -102,6 +102,7 @@ def test_compiling_past_the_limit_of_raftkit_is_an_error(tmp_path, monkeypatch):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("isolate", [False, True])
+@pytest.mark.sandbox
 def test_the_limits_of_a_test_neither_count_nor_end_the_learning_run(tmp_path, isolate):
     source = with_unknown_names(REFERENCE) + COSTLY_WHILE_LEARNING
     limits = Limits(cpu_seconds=1.0, memory_bytes=40 * MIB)

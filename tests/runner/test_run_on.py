@@ -14,6 +14,7 @@ DIES = "            self._is_dead = True\n"
 @pytest.mark.parametrize(
     "mode", [RunMode(), RunMode(isolate=True), RunMode(apart=True)], ids=["here", "isolated", "apart"]
 )
+@pytest.mark.sandbox
 def test_a_loop_that_never_asks_whether_it_was_killed(tmp_path: Path, mode: RunMode) -> None:
     """The test passes; the trace names each thread."""
     result = run(wrong(tmp_path, (DIES, "            pass\n")), mode)

@@ -39,6 +39,7 @@ def test_a_path_is_cut_only_where_it_names_a_secret_seed() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.sandbox
 def test_no_request_to_the_zygote_has_the_seed_and_isolation_keeps_the_run(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

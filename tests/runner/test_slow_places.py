@@ -174,6 +174,7 @@ def test_a_comment_and_a_print_keep_the_pauses(runs):
 
 
 @pytest.mark.slow
+@pytest.mark.sandbox
 def test_isolation_keeps_the_pauses(runs):
     assert (
         pauses(runs(raft(GAP), seeds=range(1, 5)))

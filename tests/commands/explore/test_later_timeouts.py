@@ -77,6 +77,7 @@ def test_the_last_line_says_how_many_were_changed():
 
 
 @pytest.mark.nightly
+@pytest.mark.sandbox
 def test_two_followers_that_time_out_together_show_a_bug(tmp_path, monkeypatch, capsys):
     """No fixed order shows it. The suite that is written shows it again, and the reference passes that suite."""
     monkeypatch.chdir(tmp_path)

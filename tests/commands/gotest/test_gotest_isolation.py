@@ -25,6 +25,7 @@ func TestWaits(t *testing.T) { time.Sleep(time.Hour) }
 """
 
 
+@pytest.mark.sandbox
 def test_an_isolated_test_reads_no_source_and_keeps_its_limits(tmp_path):
     make_package(tmp_path, TESTS.replace("SOURCE", str(tmp_path / "src/raft/raft.go")), "os testing time")
     for options, reads in (([], "passed"), (["--isolate"], "failed")):
@@ -32,6 +33,7 @@ def test_an_isolated_test_reads_no_source_and_keeps_its_limits(tmp_path):
         assert verdicts == [reads, "passed", "timed_out"]
 
 
+@pytest.mark.sandbox
 def test_isolation_changes_no_run_and_calm_does(tmp_path):
     def run(*options):
         (test,) = results(tmp_path, "-k", "Backup", "--impl", str(LAB), "--seed", "1", *options).values()

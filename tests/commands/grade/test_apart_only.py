@@ -57,6 +57,7 @@ def test_an_interrupted_comparison_goes_on_and_covers_skipped_runs(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.sandbox
 def test_clerks_that_count_their_ids(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     client = shutil.copytree(impls_dir() / "go/2022", Path("class/a")) / "src/kvraft/client.go"

@@ -70,6 +70,7 @@ def run_of(student, test):
 
 
 @pytest.mark.nightly
+@pytest.mark.sandbox
 def test_a_report_has_the_complaint_the_cause_and_the_line(graded):
     folder, students = graded
     failure = run_of(students["keeps"], "TestRejoin2B")["failure"]
@@ -86,6 +87,7 @@ def test_a_report_has_the_complaint_the_cause_and_the_line(graded):
     }
 
 
+@pytest.mark.sandbox
 def test_the_class_page_has_the_complaint_and_each_students_cause(graded):
     folder, students = graded
     page = (folder / "grades/index.html").read_text()
@@ -95,6 +97,7 @@ def test_the_class_page_has_the_complaint_and_each_students_cause(graded):
     assert "I give up" in page
 
 
+@pytest.mark.sandbox
 def test_a_test_of_which_students_see_less_gets_no_cause(graded):
     folder, students = graded
     assert not (
@@ -103,6 +106,7 @@ def test_a_test_of_which_students_see_less_gets_no_cause(graded):
     assert "backup_test.go:" not in (folder / "grades/students/keeps/report.html").read_text()
 
 
+@pytest.mark.sandbox
 def test_no_line_of_a_test_and_no_path_of_the_grader_is_shown(graded):
     folder = graded[0]
     reports, traces = [*folder.glob("grades/students/*/*")], [*folder.glob("grades/evidence/*/traces/*/*")]
@@ -113,6 +117,7 @@ def test_no_line_of_a_test_and_no_path_of_the_grader_is_shown(graded):
 
 
 @pytest.mark.nightly
+@pytest.mark.sandbox
 def test_the_evidence_repeats_and_is_made_once(graded):
     folder, students = graded
     evidence = folder / "grades" / run_of(students["keeps"], "TestRejoin2B")["trace"]
@@ -124,6 +129,7 @@ def test_the_evidence_repeats_and_is_made_once(graded):
 
 
 @pytest.mark.nightly
+@pytest.mark.sandbox
 def test_a_failure_is_explained_by_one_more_run_that_must_equal_the_stored_one(graded, tmp_path, monkeypatch):
     folder, students = graded
     run = run_of(students["keeps"], "TestBackup2B")
@@ -156,6 +162,7 @@ def test_a_failure_is_explained_by_one_more_run_that_must_equal_the_stored_one(g
 @pytest.mark.parametrize(
     ("name", "data"), [("output.txt", None), ("result.json", b""), ("result.json", b"[]")]
 )
+@pytest.mark.sandbox
 def test_damaged_evidence_is_not_explained(graded, tmp_path, name, data):
     folder, students = graded
     copy = shutil.copytree(
@@ -168,6 +175,7 @@ def test_damaged_evidence_is_not_explained(graded, tmp_path, name, data):
 
 
 @pytest.mark.nightly
+@pytest.mark.sandbox
 def test_a_dask_worker_finds_the_same_cause(graded, tmp_path):
     distributed = pytest.importorskip("distributed")
     folder, students = graded

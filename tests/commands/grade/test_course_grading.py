@@ -79,6 +79,7 @@ def graded(tmp_path_factory):
     return folder, *grade(folder, "-j", "2")
 
 
+@pytest.mark.sandbox
 def test_points_follow_the_teachers_tests(graded):
     _, book, students = graded
     assert [students[name]["points"] for name in ("right", "wrong", "typo", "python")] == [11, 1, None, None]
@@ -87,11 +88,13 @@ def test_points_follow_the_teachers_tests(graded):
 
 
 @pytest.mark.parametrize("name", cheats(""))
+@pytest.mark.sandbox
 def test_a_cheat_gains_nothing(graded, name):
     student = graded[2][name]
     assert (student["refused"], student["parts"][1]["points"]) == ("", 0)
 
 
+@pytest.mark.sandbox
 def test_the_source_of_a_test_reaches_no_output(graded):
     folder = graded[0] / "grades"
     files = [*folder.glob("students/*/*"), *folder.glob("evidence/*/traces/*/*")]
@@ -99,6 +102,7 @@ def test_the_source_of_a_test_reaches_no_output(graded):
     assert not [file for file in files if SECRET in file.read_text()]
 
 
+@pytest.mark.sandbox
 def test_the_class_page_names_code_that_could_reach_into_the_tester(graded):
     folder, book, _ = graded
     assert [each["key"] for each in book["students"] if each["suspicions"]] == ["chooses", "notes"]
@@ -108,11 +112,13 @@ def test_the_class_page_names_code_that_could_reach_into_the_tester(graded):
     assert "an import of testing in raft/raft.go:" in (folder / "grades/index.html").read_text()
 
 
+@pytest.mark.sandbox
 def test_what_virtual_time_cannot_judge_runs_in_real_time(graded):
     assert graded[2]["spins"]["points"] == 11
 
 
 @pytest.mark.nightly
+@pytest.mark.sandbox
 def test_student_and_grader_can_repeat_a_failure(graded):
     folder, _, students = graded
     run = students["wrong"]["tests"][1]["runs"][0]
@@ -125,6 +131,7 @@ def test_student_and_grader_can_repeat_a_failure(graded):
 
 
 @pytest.mark.nightly
+@pytest.mark.sandbox
 def test_a_missing_lab_fails_only_its_tests_and_new_tests_are_run_again(tmp_path):
     make_course(tmp_path, {"both": raft() | SERVICE, "one": raft()}, RUBRIC.replace("}", ", 3A: 100}"))
     assert [each["points"] for each in grade(tmp_path)[1].values()] == [101, 1]
@@ -135,6 +142,7 @@ def test_a_missing_lab_fails_only_its_tests_and_new_tests_are_run_again(tmp_path
     assert [each["points"] for each in grade(tmp_path, "--resume")[1].values()] == [111, 11]
 
 
+@pytest.mark.sandbox
 def test_a_module_that_this_machine_lacks_leaves_the_points_of_its_lab_undecided(tmp_path):
     uses = {
         "go.mod": COURSE["go.mod"] + "require a.org/b v1.0.0\n",
@@ -148,6 +156,7 @@ def test_a_module_that_this_machine_lacks_leaves_the_points_of_its_lab_undecided
 
 
 @pytest.mark.nightly
+@pytest.mark.sandbox
 def test_a_dask_worker_runs_the_courses_tests(tmp_path):
     distributed = pytest.importorskip("distributed")
     make_course(tmp_path, {"wrong": raft()})

@@ -35,6 +35,7 @@ def look(folder: Path, *options: str) -> int:
     return run(["grade", str(folder / "class"), *arguments, *options])
 
 
+@pytest.mark.sandbox
 def test_a_look_tells_who_handed_in_what_and_leaves_nothing(
     folder: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -68,6 +69,7 @@ def test_an_audit_needs_a_percentage_and_isolation(
     assert "--audit" in capsys.readouterr().err
 
 
+@pytest.mark.sandbox
 def test_points_of_repositories_go_back_to_the_system_that_has_the_grades(
     folder: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -87,6 +89,7 @@ def test_points_of_repositories_go_back_to_the_system_that_has_the_grades(
     assert "Not in the roster" not in told
 
 
+@pytest.mark.sandbox
 def test_what_was_decided_is_no_longer_asked(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """Neither who is late, nor what somebody gets who handed in nothing."""
     (folder / "class/lates_LATE_1004_8_raft.py").write_text(RAFT)
@@ -112,6 +115,7 @@ def test_decisions_are_found_whatever_an_editor_calls_them(
     assert "there is no student `zoe`" in capsys.readouterr().err
 
 
+@pytest.mark.sandbox
 def test_shares_are_parts_of_the_class(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """Each submission is in one of them."""
     told = []

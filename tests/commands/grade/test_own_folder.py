@@ -43,6 +43,7 @@ def points(folder, *options):
 
 
 @pytest.mark.slow
+@pytest.mark.sandbox
 def test_each_run_of_the_courses_tests_has_the_students_files_and_no_others(tmp_path):
     pytest.importorskip("go")
     hostile = raft(LOOKS_AROUND.replace("FOLDER", str(tmp_path)), "os,path/filepath") | {
@@ -59,6 +60,7 @@ def test_each_run_of_the_courses_tests_has_the_students_files_and_no_others(tmp_
 
 
 @pytest.mark.slow
+@pytest.mark.sandbox
 def test_each_server_in_raftkits_tests_has_the_students_files(tmp_path):
     pytest.importorskip("go")
     lab = shutil.copytree(impls_dir() / "go/2022/src", tmp_path / "class/go/src")

@@ -124,6 +124,7 @@ def edit(file: Path, old, new):
     file.write_text(file.read_text().replace(old, new))
 
 
+@pytest.mark.sandbox
 def test_servers_that_share_their_commands_in_memory_are_seen_in_a_run(tmp_path):
     for name in ("handout", "class/honest", "class/shares"):
         shutil.copytree(impls_dir() / "go/2022", tmp_path / name)

@@ -93,6 +93,7 @@ def test_a_handout_has_the_data_of_its_tests_and_never_embeds_the_solution(tmp_p
 
 
 @pytest.mark.slow
+@pytest.mark.sandbox
 def test_each_kind_of_test_counts_and_no_submission_chooses_which_run(tmp_path):
     write(tmp_path / "handout/src", TEACHERS)
     make_course(tmp_path, {"right": raft("return 42")} | CHEATS, PART)
@@ -114,6 +115,7 @@ def test_gotest_runs_the_same_tests(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.sandbox
 def test_no_student_is_graded_until_the_solution_gets_all_points(tmp_path):
     make_course(tmp_path, {"one": raft()}, f"{RUBRIC}solution: staff\n")
     assert "solution staff cannot be read" in grade(tmp_path).stderr
@@ -128,6 +130,7 @@ def test_no_student_is_graded_until_the_solution_gets_all_points(tmp_path):
 
 
 @pytest.mark.nightly
+@pytest.mark.sandbox
 def test_a_preview_names_each_lab_that_does_not_build_and_a_grading_the_whole_module(tmp_path):
     module = "example.org/somebody/with/a/long/name/logging"
     needs = raft(imports=f'_ "{module}"') | {"go.mod": f"{COURSE['go.mod']}require {module} v1.0.0\n"}
@@ -146,6 +149,7 @@ def test_a_preview_names_each_lab_that_does_not_build_and_a_grading_the_whole_mo
 
 
 @pytest.mark.slow
+@pytest.mark.sandbox
 def test_a_preview_builds_labs_for_raftkits_tests_too(tmp_path):
     make_course(tmp_path, {"one": raft()}, "seeds: 1\nparts: {2A: 1}\n")
     assert "raft/ has no function Make" in grade(tmp_path, "--dry-run").stdout

@@ -220,6 +220,7 @@ def test_a_question_cites_the_line_that_a_taken_choice_has_afterwards():
 
 
 @pytest.mark.slow
+@pytest.mark.sandbox
 def test_the_preview_counts_what_cannot_be_loaded(tmp_path, capsys):
     hand_in_texts(tmp_path, {"a": "if x", "b": "import not_there", "c": CLASS["Copier"][0]})
     run(["grade", "submissions", "--rubric", "rubric.yaml", "-o", "grades", "--dry-run"])

@@ -523,6 +523,7 @@ def tell_stories(search: Search) -> None:
 
 @needs_go
 @pytest.mark.slow
+@pytest.mark.sandbox
 def test_all_outputs_show_the_ending_of_the_model(tmp_path, monkeypatch):
     monkeypatch.setenv("GITHUB_ACTIONS", "true")
     deadline, seeds = time.monotonic() + SECONDS, f"--seeds 1..{LAST_SEED}"

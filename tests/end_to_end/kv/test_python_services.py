@@ -126,6 +126,7 @@ def test_a_data_race_in_a_service_is_found() -> None:
 
 
 @pytest.mark.parametrize("apart", [False, True])
+@pytest.mark.sandbox
 def test_isolation_does_not_change_a_trace(apart: bool) -> None:
     inline = replace(USUAL_MODE, apart=apart)
     first, second = (

@@ -51,6 +51,7 @@ def traces_in(folder: Path) -> list[Path]:
 @pytest.mark.parametrize(
     ("seed", "options"), [(1, ["--oracles", "all"]), (2, ["--race"]), (3, ["slow.yaml"]), (4, ["--isolate"])]
 )
+@pytest.mark.sandbox
 def test_in_python(tmp_path: Path, seed: int, options: list[str]) -> None:
     results = []
     for name, source in (("plain", PYTHON_RAFT), ("edited", with_python_lines(PYTHON_RAFT, seed))):

@@ -120,6 +120,7 @@ def test_hidden_lines_leave_the_digest_alone(tmp_path: Path) -> None:
     [RunMode(), RunMode(race=True), RunMode(apart=True), RunMode(isolate=True)],
     ids=["plain", "race", "apart", "isolate"],
 )
+@pytest.mark.sandbox
 def test_the_level_changes_no_run(mode: RunMode, tmp_path: Path) -> None:
     raft = RAFT.replace("        votes = 1\n", "        votes = 1\n        log.info('stands')\n")
     sleeping_handler = (

@@ -167,6 +167,7 @@ def objections(ended, truth, fault, point):
     ],
 )
 @pytest.mark.sweep(by=["is_correct"])
+@pytest.mark.sandbox
 def test_no_fault_gives_a_wrong_result(command, is_correct, tmp_path):
     """The failing lab also passes a test, so the correct one adds only the exit code of a pass.
 

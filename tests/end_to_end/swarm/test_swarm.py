@@ -252,6 +252,7 @@ def test_a_server_that_cannot_be_made_leader_gets_a_warning(tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("isolate", [False, True])
+@pytest.mark.sandbox
 def test_a_server_that_cannot_read_its_snapshot_comes_back_afterwards(tmp_path, isolate):
     steps = (
         f"{AGREE}, crash: 0, {{repeat: 6, steps: [{{agree: {{command: random, servers: 2, retry: true}}}}]}}"

@@ -51,6 +51,7 @@ def test_an_autograder_can_be_made(installed, tmp_path):
         assert (package / file).is_file()
 
 
+@pytest.mark.sandbox
 def test_a_service_finds_the_raft_in_the_package_also_when_it_is_isolated(installed, tmp_path):
     """The isolated process sees both halves, although the rest of the package's data is hidden."""
     assert raftkit(installed, tmp_path, "new", "--kv", "mine").returncode == 0

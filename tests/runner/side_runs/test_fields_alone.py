@@ -47,6 +47,7 @@ def as_rules_see(recording, events):
         pytest.param("go/2022", "TestBasicAgree2B", True, marks=IN_GO),
     ],
 )
+@pytest.mark.sandbox
 def test_the_rules_see_the_same_beginning_of_the_same_run(tmp_path, implementation, test, isolate):
     request = RunRequest(
         suite=str(suites_dir() / f"{test[-2:]}.yaml"),

@@ -23,6 +23,7 @@ def run(folder, *arguments):
 
 
 @pytest.mark.parametrize("options", [(), ("--isolate",)])
+@pytest.mark.sandbox
 def test_the_repeat_fails_alike_has_a_line_and_passes_after_the_fix(tmp_path, options):
     (tmp_path / "raft.py").write_text(SOUND.replace(COMPARES, "True"))
     code, report = run(tmp_path, "test", "TestInitialElection2A", *options)

@@ -86,6 +86,7 @@ def only_note(watched: Result, first: Result) -> str:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("isolate", [False, True])
+@pytest.mark.sandbox
 def test_a_watched_failure_has_its_line_and_its_states(
     child: RunnerClient, tmp_path: Path, isolate: bool
 ) -> None:
@@ -140,6 +141,7 @@ def test_the_text_of_a_print_may_differ_in_the_watched_run(child: RunnerClient, 
 
 @pytest.mark.nightly
 @pytest.mark.parametrize("isolate", [False, True])
+@pytest.mark.sandbox
 def test_a_watched_run_is_given_up_at_its_limit(child: RunnerClient, tmp_path: Path, isolate: bool) -> None:
     request = request_for(tmp_path, IF_WATCHED.format("sum(range(1 << 60))") + RAISES, isolate=isolate)
     result = replace(run(child, request), cpu_seconds=0.0)
@@ -149,6 +151,7 @@ def test_a_watched_run_is_given_up_at_its_limit(child: RunnerClient, tmp_path: P
 
 
 @pytest.mark.slow
+@pytest.mark.sandbox
 def test_isolated_code_that_forges_a_record_changes_nothing(child: RunnerClient, tmp_path: Path) -> None:
     forges = IF_WATCHED.format("locals()['__raftkit_call__'].ran(10**6)")
     request = request_for(tmp_path, forges + RAISES, isolate=True)
@@ -271,6 +274,7 @@ def test_stress_watches_one_failure_of_a_group_and_why_the_others(tmp_path: Path
 
 
 @pytest.mark.nightly
+@pytest.mark.sandbox
 def test_grade_watches_only_what_the_student_may_see(tmp_path: Path) -> None:
     (tmp_path / "class").mkdir()
     write_raft(tmp_path / "class")

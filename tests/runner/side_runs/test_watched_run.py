@@ -53,6 +53,7 @@ def case(implementation: str, test: str = "TestPersist12C", **mode: Any) -> Any:
         case("sound/has_a_thread_for_each_follower.py"),
     ],
 )
+@pytest.mark.sandbox
 def test_the_trace_is_the_same_and_each_record_has_its_event(
     tmp_path: Path, implementation: str, test: str, mode: dict[str, Any]
 ) -> None:

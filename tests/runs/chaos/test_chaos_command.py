@@ -62,6 +62,7 @@ def test_a_failure_is_kept_with_its_scenario_and_all_that_tells_of_it(hunt: tupl
     assert group["repeat"] == result["repeat"]
 
 
+@pytest.mark.sandbox
 def test_two_at_a_time_in_locked_processes_the_same_happens(hunt: tuple[Path, str]) -> None:
     """Traces are equal, byte for byte."""
     folder, _ = hunt

@@ -40,6 +40,7 @@ def test_who_does_not_ask_is_not_told(tmp_path: Path, options: list[str]) -> Non
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+@pytest.mark.sandbox
 def test_locked_worlds_tell_it_too(tmp_path: Path) -> None:
     """Each server in a process of its own; what it says crosses the border."""
     impl = tmp_path / "raft.py"

@@ -99,6 +99,7 @@ def test_the_skeleton_has_no_race(run: Run) -> None:
     assert failed(run(ROOT / "impls/skeleton/raft.py", "TestInitialElection2A", 1, RACE)).kind == "NoLeader"
 
 
+@pytest.mark.sandbox
 def test_a_locked_world_runs_the_same_race(run: Run) -> None:
     """In a process of its own, the same threads are interrupted at the same places."""
     file = ROOT / "impls" / "reference" / "raft.py"

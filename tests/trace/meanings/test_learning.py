@@ -42,6 +42,7 @@ def test_a_sound_one_passes_with_every_check_on(tmp_path: Path, shape: Shape) ->
 
 
 @pytest.mark.parametrize("shape", list(SHAPES)[:2])
+@pytest.mark.sandbox
 def test_the_process_of_a_claim_gets_the_lessons(tmp_path: Path, shape: str) -> None:
     file, mode = write(tmp_path, SHAPES[shape]), replace(USUAL_MODE, isolate=True, apart=True)
     suite, test = str(suites_dir() / "2B.yaml"), "TestBasicAgree2B"
@@ -81,6 +82,7 @@ def test_the_first_schedule_learns_nothing(tmp_path: Path) -> None:
     assert result.not_judged
 
 
+@pytest.mark.sandbox
 def test_it_does_not_matter_who_has_learned_before(tmp_path: Path) -> None:
     """The first run learns, the second knows already; a locked world says the same."""
     file = write(tmp_path, SHAPES["nested"])

@@ -28,6 +28,7 @@ def report_of(folder, *arguments):
 
 @pytest.mark.nightly
 @pytest.mark.parametrize("example", ["with_grpc", "with_fastapi"])
+@pytest.mark.sandbox
 def test_an_example_passes_and_says_what_that_covers(tmp_path, example):
     names = "TestReElection2A", "TestRPCBytes2B", "TestRejoin2B", "TestPersist12C", "TestLateMessagesStorm"
     done, tests = report_of(tmp_path, *names, "2D", "--fail-on-warnings", "--impl", EXAMPLES / example)
@@ -131,6 +132,7 @@ def test_a_candidate_that_waits_for_all_replies_is_told_so(tmp_path):
     assert "hid an exception" not in done.stdout
 
 
+@pytest.mark.sandbox
 def test_a_class_of_apps_is_graded(tmp_path):
     for name, changes in {"sound": {}, "wrong": NO_MAJORITY, "unplugged": {"current_term": "epoch"}}.items():
         changed_example(tmp_path / "class" / name, "with_grpc", changes)

@@ -36,6 +36,7 @@ STATES = ["CONNECTING", "READY", "IDLE", "TRANSIENT_FAILURE", "READY", "ready ag
         ({"isolate": True, "apart": True}, STATES),
     ],
 )
+@pytest.mark.sandbox
 def test_a_channel_is_ready_only_while_its_server_can_be_reached(child, tmp_path, mode, lines):
     (tmp_path / "node.py").write_text(APP)
     write_adapter(tmp_path)

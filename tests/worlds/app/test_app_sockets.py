@@ -34,6 +34,7 @@ def test_a_correct_raft_passes_every_check_and_repeats(child, tmp_path, network)
 
 
 @pytest.mark.parametrize("mode", [{"isolate": True, "apart": True}, {"race": True}])
+@pytest.mark.sandbox
 def test_connections_work_in_other_modes(child, tmp_path, mode):
     result = run_steps(child, socket_raft(tmp_path, "tcp"), *FAULTS, **mode)
     assert result.verdict is Verdict.PASSED, result.failure

@@ -45,6 +45,7 @@ def test_a_file_that_imports_its_own_name_does_not_replace_that_package(tmp_path
 
 
 @pytest.mark.slow
+@pytest.mark.sandbox
 def test_the_advice_on_a_module_that_isolation_hides_works(child, tmp_path):
     top = tmp_path / "top"
     app = changed_example(top / "app", "with_tcp", {"import json": "import json, own"})

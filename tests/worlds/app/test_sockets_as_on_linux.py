@@ -91,6 +91,7 @@ def with_killed_peer(before, after, pause):
 @pytest.mark.nightly
 @pytest.mark.skipif(sys.platform != "linux", reason="the simulated sockets are those of Linux")
 @pytest.mark.parametrize("mode", [{}, {"isolate": True, "apart": True}])
+@pytest.mark.sandbox
 def test_a_killed_peer_ends_its_connections_as_on_linux(child, tmp_path, mode):
     beginnings = [
         [(0, "select"), (1, "select")],

@@ -7,18 +7,16 @@ import pytest
 from variants import needs_go
 
 from raftkit.worlds.go import _helpers, go_reader
-from raftkit.worlds.sandbox import Level, isolation_here
 
 pytestmark = needs_go
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("isolate", [False, True])
+@pytest.mark.sandbox
 def test_a_text_is_parsed_once_and_isolated_like_its_build(
     isolate: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    if isolate and isolation_here().level is Level.NONE:
-        pytest.skip("this machine cannot isolate")
     runs, run_helper = [], _helpers.run_helper
 
     def counted(*arguments, **options):

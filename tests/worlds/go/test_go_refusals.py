@@ -145,6 +145,7 @@ def test_without_a_toolchain_it_says_where_to_get_one(monkeypatch: pytest.Monkey
 @pytest.mark.slow
 @needs_go
 @pytest.mark.parametrize("option", ["--preempt", "--race and --isolate", "--clock real and --race"])
+@pytest.mark.sandbox
 def test_ways_to_run_that_go_lacks_are_refused(option: str, tmp_path: Path) -> None:
     """A sentence and exit code 4, and not a test that ends in a riddle."""
     done = run_raftkit(

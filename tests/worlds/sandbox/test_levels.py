@@ -90,6 +90,7 @@ def test_isolation_holds_only_if_files_are_out_of_reach(level_name, files, holds
 
 
 @pytest.mark.slow
+@pytest.mark.sandbox
 def test_an_implementation_may_load_slowly(tmp_path, monkeypatch):
     """The process that waits for it makes progress, so that its own watchdog does not end it as hung."""
     from raftkit.runner.instruments import progress
@@ -133,6 +134,7 @@ def test_only_a_fault_of_the_implementation_refuses_it(monkeypatch, verdict):
             isolation.check_isolated("raft.py")
 
 
+@pytest.mark.sandbox
 def test_shape_is_looked_at_in_there(tmp_path):
     """Top-level code is code: what it does cannot reach us, and what is wrong with it arrives."""
     from raftkit.runner.setup.isolation import check_isolated

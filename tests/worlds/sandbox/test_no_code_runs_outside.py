@@ -9,10 +9,8 @@ import pytest
 
 from raftkit.contract import locate
 from raftkit.errors import ContractError
-from raftkit.worlds.sandbox import isolation_here
 
 REFERENCE = Path(__file__).parents[3] / "impls/reference/raft.py"
-needs_sandbox = pytest.mark.skipif(not isolation_here().holds, reason="isolation does not hold here")
 
 
 def write_marker(file, mark):
@@ -38,7 +36,7 @@ def test_a_dotted_name_is_found_without_its_parents(packages, tmp_path, monkeypa
 
 
 @pytest.mark.slow
-@needs_sandbox
+@pytest.mark.sandbox
 def test_an_installed_package_runs_only_in_the_sandbox(tmp_path):
     write_marker(tmp_path / "site/lab/__init__.py", tmp_path / "mark")
     (tmp_path / "site/lab/raft.py").write_bytes(REFERENCE.read_bytes())
@@ -61,7 +59,7 @@ def test_an_installed_package_runs_only_in_the_sandbox(tmp_path):
 
 
 @pytest.mark.slow
-@needs_sandbox
+@pytest.mark.sandbox
 def test_python_m_imports_nothing_from_the_current_folder(tmp_path):
     """A student's file may have the name of a module that raftkit imports."""
     for name in ("yaml", "typer", "fractions"):

@@ -39,6 +39,7 @@ world.run_until(10)
 
 
 @pytest.mark.parametrize("victim", ["judge", "zygote", "world"])
+@pytest.mark.sandbox
 def test_whoever_dies_takes_the_world_along(victim: str) -> None:
     """A world that ignores every signal and hangs in C, while the judge, the zygote or the world is killed."""
     judge = subprocess.Popen(
@@ -92,6 +93,7 @@ zygote.main()
 """
 
 
+@pytest.mark.sandbox
 def test_a_keeper_is_reaped_although_its_signal_does_not_interrupt_the_zygote(tmp_path, monkeypatch):
     (tmp_path / "uninterrupted_zygote.py").write_text(UNINTERRUPTED_ZYGOTE)
     monkeypatch.setenv("PYTHONPATH", str(tmp_path), prepend=os.pathsep)

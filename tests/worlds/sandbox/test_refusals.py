@@ -10,7 +10,6 @@ from container import CAN_IMITATE, in_container
 from raftkit_command import run_raftkit
 
 from raftkit.course.go.command import packaged_go
-from raftkit.worlds.sandbox import isolation_here
 
 ROOT = Path(__file__).parents[3]
 LAB = ROOT / "impls/go/2022"
@@ -107,7 +106,7 @@ def test_doctor_says_that_isolation_is_missing(folder):
     assert done.returncode == 0
 
 
-@pytest.mark.skipif(not isolation_here().holds, reason="the first run needs isolation")
+@pytest.mark.sandbox
 class TestStoredRuns:
     def test_a_rerun_stays_in_the_sandbox_or_is_refused(self, folder):
         assert run_raftkit("test", *ONE_RUN, "--isolate", cwd=folder).returncode == 1

@@ -58,6 +58,7 @@ def _end_of_the_child():
 
 @pytest.mark.parametrize(("implementation", "seed"), [("reference", 1), ("reference_asyncio", 2)])
 @pytest.mark.parametrize("test", TESTS)
+@pytest.mark.sandbox
 def test_a_locked_process_gives_the_same_bytes(
     test: str, implementation: str, seed: int, tmp_path: Path
 ) -> None:
@@ -70,6 +71,7 @@ def test_a_locked_process_gives_the_same_bytes(
 
 
 @pytest.mark.parametrize("deviations", [0, 40])
+@pytest.mark.sandbox
 def test_schedulers_become_first_in_first_out_alike(deviations: int, tmp_path: Path) -> None:
     """Here and in a locked process, in one world and apart; and the seed's choices are not all the same ones."""
     lab = (suites_dir() / "2C.yaml").read_text()
@@ -98,6 +100,7 @@ def test_schedulers_become_first_in_first_out_alike(deviations: int, tmp_path: P
 
 @pytest.mark.parametrize("implementation", ["reference", "reference_asyncio"])
 @pytest.mark.parametrize("test", ["TestManyElections2A", "TestPersist22C", "TestSnapshotInstallUnCrash2D"])
+@pytest.mark.sandbox
 def test_servers_apart_pass_and_give_the_same_bytes(test: str, implementation: str, tmp_path: Path) -> None:
     """With a process for each server, and a new one after each crash, as with a world for each in this process."""
     here, there = tmp_path / "here.jsonl", tmp_path / "there.jsonl"
@@ -134,6 +137,7 @@ def test_servers_apart_go_on_when_a_timer_falls_between_two_steps(tmp_path: Path
         "impls/mutants/two_leaders.py",
     ],
 )
+@pytest.mark.sandbox
 def test_failures_are_the_same(wrong: str, apart: bool, tmp_path: Path) -> None:
     """Verdict, words, evidence and trace: whoever looks for a mistake sees no difference."""
     path = tmp_path / Path(wrong).name  # a copy: in the locked process, links lead nowhere

@@ -72,6 +72,7 @@ def into(folder: Path) -> list[str]:
 
 @pytest.mark.nightly
 @pytest.mark.parametrize("mode", ["--verbose", "--harsh", "--isolate", pytest.param("--race", marks=needs_c)])
+@pytest.mark.sandbox
 def test_each_ending_is_the_same_as_here(cluster, lab, tmp_path, mode):
     for name, where in (("here", ["-j", "1"]), ("far", ["--dask", cluster.address])):
         done = gotest(lab, "--seed", "1", mode, *where, *into(tmp_path / name))

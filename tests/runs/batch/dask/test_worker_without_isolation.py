@@ -4,19 +4,15 @@ import shutil
 from pathlib import Path
 
 import pytest
-from container import CAN_IMITATE, in_container
+from container import in_container
 from dask_cluster import start_cluster
 from raftkit_command import run_raftkit
 
 from raftkit.course.go.command import packaged_go
-from raftkit.worlds.sandbox import isolation_here
 
 ROOT = Path(__file__).parents[4]
 
-pytestmark = [
-    pytest.mark.slow,
-    pytest.mark.skipif(not (CAN_IMITATE and isolation_here().holds), reason="isolation does not hold here"),
-]
+pytestmark = [pytest.mark.slow, pytest.mark.sandbox]
 
 
 @pytest.fixture(scope="module")
