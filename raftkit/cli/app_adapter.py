@@ -56,7 +56,7 @@ def add_adapter(folder: Path) -> None:
         print_text("your Raft runs in raftkit's own environment, which lacks some of its imports:")
         print_text(f"  {install_command(project.missing)}")
     # Where the sandbox cannot hide the user's files, --isolate refuses. The app then runs as in `raftkit test`.
-    is_isolated = isolation_here().files
+    is_isolated = isolation_here().holds
     print_text(
         f"raftkit now runs the app{', isolated' if is_isolated else ''}; that usually takes less than a minute"
     )

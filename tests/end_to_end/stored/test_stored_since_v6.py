@@ -21,8 +21,6 @@ import yaml
 from stored_copies import STORED
 from test_stored_v5 import entries, folder_of, runs
 
-from raftkit.worlds.sandbox import Level, isolation_here
-
 Command = Callable[..., str]
 SCHEDULES = {"v6": 3, "v7": 4, "v8": 5, "v9": 6, "v10": 7, "v11": 8, "v12": 9}
 PYTHON, GO = ".raftkit/runs/2*/TestPersist12C-1", ".raftkit/runs/2*/TestPersist12C-2"
@@ -175,7 +173,7 @@ def further_runs(journal: Path) -> dict[tuple[str, int], list[dict[str, object]]
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("same_go")
-@pytest.mark.skipif(isolation_here().level is Level.LIMITED, reason="the course's tests run in isolation")
+@pytest.mark.sandbox
 @pytest.mark.parametrize("release", SCHEDULES)
 def test_an_interrupted_grading_goes_on(lab: Path, raftkit: Command, release: str) -> None:
     before = (lab / "grades/journal.jsonl").read_text()

@@ -5,8 +5,6 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.worlds.sandbox import Level, isolation_here
-
 SHRUNK = ("test", "small.yaml", "--impl", "counts_votes_not_voters.py", "--seed", "2", "-j", "1")
 
 
@@ -17,7 +15,7 @@ def release():
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("same_go")
-@pytest.mark.skipif(isolation_here().level is Level.LIMITED, reason="the course's tests run in isolation")
+@pytest.mark.sandbox
 def test_a_finished_grading_keeps_its_runs_and_decisions(raftkit):
     """One decision is beside the rubric, and one in the folder of the results."""
     files = [Path("finished", name) for name in ("journal.jsonl", "decisions.yaml", "grades.csv")]

@@ -10,8 +10,6 @@ from typing import Any
 
 import pytest
 
-from raftkit.worlds.sandbox import Level, isolation_here
-
 Command = Callable[..., str]
 LOST = "LeaderCompletenessViolated: the leader of term 2 lacks the committed entry at index 1"
 PYTHON, GO, SERVICE = "TestRestart-11", "TestRestart-12", "TestAppends-15"
@@ -121,7 +119,7 @@ def test_a_gotest_goes_on(lab: Path, raftkit: Command) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(isolation_here().level is Level.LIMITED, reason="an audit needs isolation")
+@pytest.mark.sandbox
 def test_a_grading_goes_on_with_its_audit(lab: Path, raftkit: Command) -> None:
     """Two students have claims, of which some are accepted and some wait for the audit; the third has no run yet."""
     assert not json.loads((lab / "grades/grades.json").read_text())["is_complete"]

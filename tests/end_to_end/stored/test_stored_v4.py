@@ -14,8 +14,6 @@ from typing import Any
 import pytest
 from raftkit_command import run_raftkit
 
-from raftkit.worlds.sandbox import Level, isolation_here
-
 Command = Callable[..., str]
 RACE, LOST_WRITE = ".raftkit/runs/2*/TestInitialElection2A-11", ".raftkit/runs/2*/TestBlackout-1"
 STORM, GOTEST = "storms/TestSwarm1-5", "races/TestInitialElection2A-1"
@@ -132,7 +130,7 @@ def test_a_gotest_with_races_goes_on(lab: Path, raftkit: Command) -> None:
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("same_go")
-@pytest.mark.skipif(isolation_here().level is Level.LIMITED, reason="the course's tests run in isolation")
+@pytest.mark.sandbox
 def test_a_grading_by_the_courses_tests_goes_on(lab: Path, raftkit: Command) -> None:
     """One student has most of his runs, with a failure; the other has none."""
     before = (lab / "grades/journal.jsonl").read_text()

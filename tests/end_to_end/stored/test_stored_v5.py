@@ -11,8 +11,6 @@ from typing import Any
 
 import pytest
 
-from raftkit.worlds.sandbox import Level, isolation_here
-
 pytestmark = pytest.mark.slow
 
 Command = Callable[..., str]
@@ -101,7 +99,7 @@ def test_a_failure_above_raft_is_repeated(raftkit: Command) -> None:
 
 
 @pytest.mark.usefixtures("same_go")
-@pytest.mark.skipif(isolation_here().level is Level.LIMITED, reason="the course's tests run in isolation")
+@pytest.mark.sandbox
 def test_a_grading_with_a_solution_goes_on(lab: Path, raftkit: Command) -> None:
     """The solution has all its runs, and the student has two of six."""
     before = (lab / "grades/journal.jsonl").read_text()
