@@ -25,6 +25,10 @@ class RaftkitError(Exception):
         return type(self).__new__, (type(self), *self.args), vars(self)
 
 
+class RunCancelled(Exception):
+    """The caller cancelled a running test."""
+
+
 class SuiteError(RaftkitError):
     """A suite file is refused, and nothing of it runs; or a name means no test (then ``file`` is empty).
 

@@ -17,6 +17,8 @@ START_WAITING_RUNS = "start the waiting runs"
 """All runs that do not wait have passed."""
 SKIP_WAITING_RUNS = "skip the waiting runs"
 """Some test has not passed."""
+VERSION = "version "
+"""The start of a signal whose rest is the encoded ``SessionVersion``. It answers the first list of items."""
 
 
 def total_limit_signal(account: str) -> str:

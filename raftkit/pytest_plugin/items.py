@@ -8,8 +8,9 @@ import pytest
 from raftkit.errors import ContractError
 from raftkit.model import Result, Verdict
 from raftkit.pytest_plugin.handover import settings_of
-from raftkit.pytest_plugin.messages import ImplementationRefused, RunResult, encode
+from raftkit.pytest_plugin.messages import FilesChanged, ImplementationRefused, RunResult, encode
 from raftkit.pytest_plugin.worker import worker_of
+from raftkit.runner.repeating.one_version import SourceChanged
 from raftkit.runs.test_session.plan import SessionRun
 from raftkit.runs.test_session.records import basic_record
 from raftkit.support.installation import pasteable
@@ -47,6 +48,9 @@ class SuiteItem(pytest.Item):
             pytest.skip("not run: an earlier test did not pass")
         try:
             result = worker.run(self.position)
+        except SourceChanged as change:
+            self.raftkit_message = encode(FilesChanged(paths=change.paths))
+            pytest.skip(f"not run: {change}")
         except ContractError as error:
             # All other runs would end in the same way.
             self.session.shouldstop = "the implementation cannot be loaded"

@@ -44,7 +44,13 @@ class ImplementationRefused(msgspec.Struct, frozen=True, kw_only=True, tag=True)
     reason: str
 
 
-WorkerMessage: TypeAlias = ItemsCollected | RunResult | ImplementationRefused
+class FilesChanged(msgspec.Struct, frozen=True, kw_only=True, tag=True):
+    """A run has no result, because these files are no longer those of the session's version."""
+
+    paths: tuple[str, ...]
+
+
+WorkerMessage: TypeAlias = ItemsCollected | RunResult | ImplementationRefused | FilesChanged
 
 
 def encode(value: object) -> str:

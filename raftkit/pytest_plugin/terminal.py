@@ -18,6 +18,8 @@ if TYPE_CHECKING:
     from raftkit.runner.request import LogEvent
     from raftkit.runs.test_session.results import SessionResults
 
+WHOLE_RUN = "raftkit::the whole run"
+
 
 def total_limit_report(record: ReportedResult) -> pytest.TestReport:
     """Return a report of a failure, for the run in which the total limit was reached."""
@@ -31,6 +33,18 @@ def total_limit_report(record: ReportedResult) -> pytest.TestReport:
         outcome="failed",
         longrepr=escape_commands(pasteable(failure_text(record))),
         when="call",
+    )
+
+
+def change_report(text: str) -> pytest.TestReport:
+    """Return a report of an error, for a session that a changed file has stopped. Its other runs are only skipped."""
+    return pytest.TestReport(
+        nodeid=WHOLE_RUN,
+        location=("raftkit", None, "the whole run"),
+        keywords={},
+        outcome="failed",
+        longrepr=escape_commands(text),
+        when="teardown",  # pytest counts a failure in this phase as an error
     )
 
 
@@ -69,6 +83,7 @@ def print_summary(terminal_reporter: Any, results: SessionResults) -> None:
     lines += UncheckedSummary(result.not_judged for result in run_results).lines()
     lines += RemarksTold(result.remarks for result in run_results).lines()
     lines += ending.reasons
+    lines += [f"warning: {text}" for text in results.warnings]
     defects = results.records.defects()
     if len(defects) > 1:
         # pytest has printed every failure, but not which one to fix first.

@@ -4,19 +4,27 @@ from __future__ import annotations
 
 import os
 import time
+from contextlib import ExitStack
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
 import pytest
 
 from raftkit.model import Result, Verdict
-from raftkit.pytest_plugin.channel import CANCEL, SKIP_WAITING_RUNS, START_WAITING_RUNS, total_limit_signal
+from raftkit.pytest_plugin.channel import (
+    CANCEL,
+    SKIP_WAITING_RUNS,
+    START_WAITING_RUNS,
+    VERSION,
+    total_limit_signal,
+)
 from raftkit.pytest_plugin.handover import WORKER_END, settings_of
-from raftkit.pytest_plugin.messages import RunResult, WorkerMessage, encode
+from raftkit.pytest_plugin.messages import RunResult, WorkerMessage, decode, encode
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunCancelled, RunnerClient
 from raftkit.runner.explaining.examining_limits import marked_unexamined
 from raftkit.runner.judging.total_limit import account_of
+from raftkit.runner.repeating.one_version import SessionVersion, SourceChanged, VersionGuard, count_saves
 from raftkit.runner.request import LogEvent, RunRequest
 from raftkit.runs.after_verdict import SEARCH_FOR_CAUSES, failed_work
 from raftkit.runs.past.store import Traces
@@ -38,6 +46,13 @@ def worker_of(config: pytest.Config) -> PytestWorker:
     return config.stash[_WORKER]
 
 
+def guard_until_the_end(config: pytest.Config, version: SessionVersion) -> VersionGuard:
+    """Keep this process to a version until pytest ends."""
+    stack = ExitStack()
+    config.add_cleanup(stack.close)
+    return stack.enter_context(VersionGuard(version))
+
+
 class PytestWorker:
     """Makes the runs that pytest gives to this process.
 
@@ -53,6 +68,7 @@ class PytestWorker:
         self._child = RunnerClient(should_stop=self._is_cancelled)
         self._traces = Traces(str(self._settings.folder), self._settings.trace_dir)
         self._has_checked_implementation = False
+        self._needs_guard = hasattr(config, "workerinput")
         self.plan = SessionPlan(seeds=[])
 
         self._determinism_check: DeterminismCheck | None = None
@@ -84,6 +100,7 @@ class PytestWorker:
 
         Raises:
             ContractError: The implementation cannot be loaded.
+            SourceChanged: The code or a suite has changed.
             KeyboardInterrupt: The controller has cancelled the session.
         """
         run = self.plan.runs[position]
@@ -91,11 +108,15 @@ class PytestWorker:
         if total_limit_signal(account_of(run.part, run.seed)) in self._channel.signals:
             return run.empty_result(Verdict.NOT_RUN, "not run: an earlier test reached the total limit")
 
+        self._begin_guarding()
+        count_saves()  # after a change, no further run gets a folder
         self._check_implementation()
         trace_file = self._traces.open(self.plan.folders[position])
         request = self._settings.request(run.suite, run.test, run.seed, trace_file)
         try:
             result = self._run_and_explain(position, request)
+        except SourceChanged:
+            raise
         except RunCancelled:
             if self._is_orphan():
                 os._exit(1)  # nobody is left to take a report
@@ -105,6 +126,13 @@ class PytestWorker:
         if self._traces.warning:
             result = replace(result, warnings=(*result.warnings, self._traces.warning))
         return result
+
+    def _begin_guarding(self) -> None:
+        """In a process of pytest-xdist, watch the version that the controller has sent before any run could start."""
+        if self._needs_guard:
+            self._needs_guard = False
+            (signal,) = [signal for signal in self._channel.signals.copy() if signal.startswith(VERSION)]
+            guard_until_the_end(self._config, decode(signal.removeprefix(VERSION), SessionVersion))
 
     def _check_implementation(self) -> None:
         """Before the first run, let the child try to load the implementation."""

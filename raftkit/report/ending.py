@@ -135,6 +135,8 @@ class CommandEnding:
         side_failure: A safety rule that was broken outside the tests.
         excused_parts: A sentence on each part of which an inference has excused every test.
         troubles: What has ended the command early, or puts its results in doubt, such as a lost report.
+        changed_files: The files that have changed during the session. No result is of the changed ones. If that has
+            ended the runs early, it is among the troubles, too.
         refusal: Why the implementation could not be loaded.
         was_signalled: Whether Ctrl-C or another signal has come.
         has_lost_output: Whether the terminal or the output pipe was closed.
@@ -149,6 +151,7 @@ class CommandEnding:
     side_failure: ReportedSideFailure | None = None
     excused_parts: tuple[str, ...] = ()
     troubles: tuple[str, ...] = ()
+    changed_files: tuple[str, ...] = ()
     refusal: str = ""
     was_signalled: bool = False
     has_lost_output: bool = False
@@ -227,4 +230,5 @@ class CommandEnding:
             **({"skipped_checks": sorted(self.skipped_checks)} if self.skipped_checks else {}),
             **({"side_failure": self.side_failure.as_json()} if self.side_failure else {}),
             **({"excused_parts": self.excused_parts} if self.excused_parts else {}),
+            **({"changed_files": self.changed_files} if self.changed_files else {}),
         }

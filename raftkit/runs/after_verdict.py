@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
+from raftkit.runner.repeating.one_version import SourceChanged
 from raftkit.support.machine_faults import fault_of
 from raftkit.support.text import sanitize_line, shorten
 
@@ -23,6 +24,8 @@ def after_verdict(work: str, warn: Callable[[str], None]) -> Iterator[None]:
         yield
     except KeyboardInterrupt:
         warn(f"{work} was interrupted; the verdicts are complete")
+    except SourceChanged as change:
+        warn(f"{work} was stopped, because {change}")
     except Exception as error:
         warn(failed_work(work, error))
 

@@ -1,5 +1,6 @@
 """From a file to a checked suite. Nothing of a suite runs before all of it has been checked."""
 
+import hashlib
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -99,11 +100,11 @@ def load_drawn(test: Test, seed: int) -> Test:
 
 @lru_cache(maxsize=SUITES_KEPT)
 def _read_drawn(file: str, data: bytes, test: str, seed: int) -> Test:
-    return _SuiteReader(file).suite(parse_document(data, file), seed, only=test).tests[0]
+    return _SuiteReader(file, data).suite(parse_document(data, file), seed, only=test).tests[0]
 
 
 def _read(file: str, data: bytes) -> Suite:
-    return _SuiteReader(file).suite(parse_document(data, file))
+    return _SuiteReader(file, data).suite(parse_document(data, file))
 
 
 _read_file = lru_cache(maxsize=SUITES_KEPT)(_read)
@@ -111,8 +112,9 @@ _read_file = lru_cache(maxsize=SUITES_KEPT)(_read)
 
 
 class _SuiteReader:
-    def __init__(self, file: str) -> None:
+    def __init__(self, file: str, data: bytes) -> None:
         self.file = file
+        self.digest = hashlib.sha256(data).hexdigest()
         self.shared_nodes: dict[str, tuple[Scalar, YamlNode]] = {}
         self.shared_read: dict[str, Shared] = {}
         self.shared_errors: dict[str, SuiteError] = {}
@@ -254,7 +256,15 @@ class _SuiteReader:
                 "`largest_snapshot` needs a service that takes snapshots", advice="add `snapshot_every: 10`"
             )
         values["needs"] = tuple(dict.fromkeys((*values.get("needs", ()), *_needs(steps))))
-        test = Test(id=key.text, part=part, suite=self.file, line=key.place.line, drawn=drawn, **values)
+        test = Test(
+            id=key.text,
+            part=part,
+            suite=self.file,
+            suite_digest=self.digest,
+            line=key.place.line,
+            drawn=drawn,
+            **values,
+        )
         check_service_test(test, fields)
         return test
 

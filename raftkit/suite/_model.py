@@ -1,7 +1,7 @@
 """A suite and its tests, read and checked."""
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Literal, TypeAlias
 
 from raftkit.cluster import TimeoutOrder
@@ -32,6 +32,7 @@ class Test:
         title: The lab's title, ``Figure 8``.
         source: The section of the paper it is about, or empty.
         suite: The file, as it was named.
+        suite_digest: The SHA-256 of the text from which the test was read.
         network: The kind of network at the beginning.
         service: Whether the service takes snapshots, and whether all servers take them at the same indexes.
         snapshot_every: After how many entries it takes one, if it does.
@@ -62,6 +63,7 @@ class Test:
     title: str
     source: str = ""
     suite: str
+    suite_digest: str = field(default="", compare=False)
     line: int
     servers: int
     network: NetworkKind = "reliable"

@@ -19,6 +19,7 @@ def bisect_report(bisect: Bisect) -> dict[str, Any]:
         "new": bisect.labels[1],
         "seeds": str(bisect.progress.spec.seeds),
         "verdict": bisect.verdict.value,
+        **({"changed_files": change.files} if (change := bisect.progress.change) else {}),
         "folder": str(bisect.progress.folder),
         "not_run": bisect.progress.ending.counts.not_run,
         "tests_not_run": bisect.progress.tests_not_run,

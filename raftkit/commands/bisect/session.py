@@ -13,6 +13,7 @@ from raftkit.contract import locate
 from raftkit.model import Limits, RunMode
 from raftkit.report.ending import EXITS
 from raftkit.report.screen.terminal import print_error, say
+from raftkit.runner.repeating.one_version import VersionGuard
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runner.setup.subject import scope_for
 from raftkit.runs.after_verdict import SEARCH_FOR_CAUSES, after_verdict
@@ -59,10 +60,11 @@ def run_bisect(labels: tuple[str, str], neighbours: int, options: BatchOptions) 
     with interrupt_on_signals(), ExitStack() as stack:
         pool = stack.enter_context(closing(open_pool(SuiteWorker, options.jobs, options.dask, forks=True)))
         progress = begin(*_plan(labels, tests, options, stack), pool.jobs)
-        return _run(Bisect(progress, labels, neighbours), options, pool)
+        guard = stack.enter_context(progress.spec.guard())
+        return _run(Bisect(progress, labels, neighbours), options, pool, guard)
 
 
-def _run(compared: Bisect, options: BatchOptions, pool: Pool[BatchTask]) -> int:
+def _run(compared: Bisect, options: BatchOptions, pool: Pool[BatchTask], guard: VersionGuard) -> int:
     progress = compared.progress
     say(first_lines(progress, pool.jobs, compared.labels))
     with (
@@ -78,6 +80,7 @@ def _run(compared: Bisect, options: BatchOptions, pool: Pool[BatchTask]) -> int:
             examine_folders(
                 progress.folder, blamed[:GROUPS_IN_SUMMARY], min(options.jobs or cores(), cores())
             )
+    progress.note_late_change(guard.find_change())
     if options.json:
         progress.reports.add(
             OutputFile(options.json, JSON_REPORT), JsonSummary(lambda: bisect_report(compared)).content

@@ -20,7 +20,9 @@ from raftkit.model import FIRST_SCHEDULE, Limits, Result, RunMode
 from raftkit.report.failure.short_failure import short_report
 from raftkit.report.reported_result import A_WHILE, ReportedResult, next_line, repeat_command
 from raftkit.report.screen.terminal import Screen, open_screen
+from raftkit.runner.repeating.one_version import SessionVersion, VersionGuard
 from raftkit.runner.repeating.tested_source import (
+    Implementation,
     implementation,
     whole_folder,
 )
@@ -81,7 +83,9 @@ def run_explore(options: ExploreOptions) -> int:
     )
     screen = open_screen()
     with interrupt_on_signals(), ExitStack() as stack:
-        journal = _journal(location.spec, options, stack)
+        tested = implementation(named, location.spec)
+        stack.enter_context(VersionGuard(SessionVersion.of([tested], {})))
+        journal = _journal(tested, options, stack)
         search = Exploration(request, _sound(request), options.bounds, options.jobs or cores(), journal)
         stack.callback(search.close)
         screen.line(f"raftkit: {sanitize_line(with_tested_subclass(title_of(named), location.spec))}")
@@ -126,12 +130,12 @@ def _journal_file(digest: str, options: ExploreOptions) -> Path:
     return JOURNALS / f"{name}.jsonl"
 
 
-def _journal(spec: str, options: ExploreOptions, stack: ExitStack) -> Path:
+def _journal(tested: Implementation, options: ExploreOptions, stack: ExitStack) -> Path:
     """Return the journal for this code and these bounds; a new one unless the search is resumed."""
-    journal = _journal_file(implementation("", spec).digest, options)
+    journal = _journal_file(tested.digest, options)
     if options.resume:
         if not journal.is_file():  # a release up to 1.2.0 may have begun the search
-            journal = _journal_file(whole_folder(spec).digest, options)
+            journal = _journal_file(whole_folder(tested.spec).digest, options)
         if not journal.is_file():
             raise RaftkitError(
                 "there is nothing to continue: the last search here had other options, or the code has changed\n"

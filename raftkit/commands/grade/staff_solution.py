@@ -1,5 +1,9 @@
 """Grades the staff's own solution before the class. If it loses points, a test or the rubric is probably wrong."""
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
 from raftkit.commands.grade.execution.fingerprint import ASKED_FILE, GradeError
 from raftkit.commands.grade.execution.worker import GradingTask
 from raftkit.commands.grade.gradebook import StudentGrade, TestGrade
@@ -7,8 +11,11 @@ from raftkit.commands.grade.grading import Grading
 from raftkit.commands.grade.output import write_student
 from raftkit.commands.grade.rubric import Rubric
 from raftkit.commands.grade.submissions.submission import MOST_NOTED, Submission, submission_at
+from raftkit.report.screen.terminal import say
+from raftkit.runner.repeating.one_version import SessionVersion, VersionGuard
+from raftkit.runner.repeating.tested_source import text_digest
 from raftkit.runs.batch.workers.pool import Pool
-from raftkit.support.paths import relative_path
+from raftkit.support.paths import is_code, relative_path
 from raftkit.support.text import sanitize_line, sanitize_lines
 
 SOLUTION = "solution"
@@ -31,6 +38,18 @@ def solution_of(rubric: Rubric) -> Submission | None:
             f"the rubric's solution {relative_path(str(rubric.solution))} cannot be read: {error.strerror}\n"
             "  try: its folder or file, relative to the rubric"
         ) from None
+
+
+@contextmanager
+def warn_if_changed(solution: Path | None) -> Iterator[None]:
+    """Say after the block if the solution has changed. That stops nothing, because a copy of it is run."""
+    files = (
+        [] if solution is None else [solution, *filter(lambda file: is_code(file.name), solution.rglob("*"))]
+    )
+    guard = VersionGuard(SessionVersion.of([], {str(file.absolute()): text_digest(file) for file in files}))
+    yield
+    if change := guard.find_change():
+        say([(f"warning: {change}; to check the new solution, add --resume", "yellow")])
 
 
 def check_solution(grading: Grading, pool: Pool[GradingTask]) -> None:

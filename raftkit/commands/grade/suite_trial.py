@@ -20,6 +20,7 @@ from raftkit.commands.grade.rubric import GradedTest, Rubric
 from raftkit.contract import locate
 from raftkit.model import CHECKS, Limits
 from raftkit.report.reported_result import repeat_command
+from raftkit.runner.repeating.one_version import with_one_version
 from raftkit.runs.batch.record.run_folder import case_folder, remove_run_folder
 from raftkit.runs.batch.workers.pool import Pool
 from raftkit.runs.batch.workers.task import TaskFiles
@@ -75,7 +76,8 @@ class SuiteTrials:
         self._limits = Limits(test_ns=rubric.limits.test_ns)  # the other limits may be meant for Go
         own = [test for test in rubric.suite_tests if not Path(test.test.suite).is_relative_to(suites_dir())]
         terms = run_conditions(self._limits, self._mode)
-        self._digests = resume_fingerprint(replace(rubric, tests=tuple(own)), terms, schedule).tests
+        own_rubric = replace(rubric, tests=tuple(own))
+        self._digests = with_one_version(lambda: resume_fingerprint(own_rubric, terms, schedule), repr).tests
         self._tests = own
         self._trials: dict[str, Trial] = {}
         with suppress(OSError, msgspec.DecodeError, UnicodeDecodeError):

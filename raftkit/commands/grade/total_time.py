@@ -19,7 +19,6 @@ from raftkit.commands.grade.gradebook import OverTotalLimit, RunGrade
 from raftkit.commands.grade.rubric import GradedTest, Rubric
 from raftkit.model import SECOND, TOTAL_LIMIT, Failure, Limits, Result, Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature
-from raftkit.runner.gotest.build import total_limit_ns
 from raftkit.runner.judging.total_limit import TotalLimit, account_of
 
 
@@ -95,7 +94,7 @@ def _total_ns(rubric: Rubric, lab: str) -> int:
     """The rubric's limit, or else the default of ``--total-limit``."""
     if rubric.total_ns is not None:
         return rubric.total_ns
-    return total_limit_ns(rubric.handout.root / lab) if lab and rubric.handout else Limits().total_ns
+    return rubric.handout.total_limits_ns[lab] if lab and rubric.handout else Limits().total_ns
 
 
 def _result(test: GradedTest, line: JournalEntry) -> Result:

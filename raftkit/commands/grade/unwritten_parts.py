@@ -12,6 +12,7 @@ from raftkit.commands.grade.gradebook import RunGrade
 from raftkit.commands.grade.rubric import GradedTest
 from raftkit.model import Verdict
 from raftkit.oracles import describe_fact
+from raftkit.runner.repeating.one_version import suite_text
 from raftkit.suite import load_suite, suites_dir
 
 _OWN_WORK = ("restarted_with_state", "restarted_with_snapshot", "snapshot_taken", "snapshot_installed")
@@ -42,4 +43,4 @@ def _missed(runs: Sequence[RunGrade]) -> list[str]:
 
 @cache
 def _required(suite: str) -> dict[str, tuple[str, ...]]:
-    return {test.id: test.must_happen for test in load_suite(suite).tests}
+    return {test.id: test.must_happen for test in load_suite(suite, text=suite_text(suite)).tests}

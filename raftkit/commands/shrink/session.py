@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Generator, Iterator
-from contextlib import closing
+from contextlib import ExitStack, closing
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -24,8 +24,10 @@ from raftkit.explain.server_names import short_headline
 from raftkit.model import SECOND, USUAL_MODE, Limits, Verdict
 from raftkit.report.screen.terminal import Screen, open_screen
 from raftkit.runner.child.client import RunCancelled
+from raftkit.runner.repeating.one_version import SessionVersion, VersionGuard
+from raftkit.runner.repeating.tested_source import implementation
 from raftkit.runner.request import RunRequest
-from raftkit.runner.setup.subject import implementation_name
+from raftkit.runner.setup.subject import implementation_name, scope_for
 from raftkit.runs.batch.workers.cores_and_signals import cores, interrupt_on_signals
 from raftkit.runs.past.lookup import find_run
 from raftkit.runs.past.replay import plan_replay
@@ -150,16 +152,19 @@ def run_shrink(options: ShrinkOptions) -> int:
 
     Raises:
         RaftkitError: There is nothing to shrink.
+        SourceChanged: The implementation has changed. The smallest suite so far is written first.
     """
     from raftkit.runner.setup.find_test import find_test
 
     screen = open_screen()
-    with interrupt_on_signals():
+    with interrupt_on_signals(), ExitStack() as stack:
         target = _named(options) if options.test else _kept(options, screen)
         name = rename_tests(target.request.test)
         path = options.output or free_path(Path(f"{name}-{target.request.seed}.yaml"))
         check_suite_path(path)
         request = target.request
+        tested = implementation(target.named, request.implementation, scope_for(request.mode))
+        guard = stack.enter_context(VersionGuard(SessionVersion.of([tested], {})))
         tree = isolate_test(
             Path(request.suite), request.test, request.mode.schedule, request.seed, find_test(request).servers
         )
@@ -177,7 +182,10 @@ def run_shrink(options: ShrinkOptions) -> int:
             origin = f"{name} of {relative_path(target.request.suite)}, seed {target.request.seed}"
             text = page(shrinking.best, shrinking.target, origin=origin, sizes=sizes, path=path)
             write_suite(path, text)
-            _last_lines(screen, shrinking, sizes, path, was_interrupted)
+            change = None if shrinking.is_done else guard.find_change()
+            _last_lines(screen, shrinking, sizes, path, is_cut_short=was_interrupted or change is not None)
+            if change is not None:
+                raise change
     return Exit.INTERRUPTED if was_interrupted else Exit.PASSED
 
 
@@ -264,12 +272,12 @@ def _state(shrinking: Shrinking) -> str:
     )
 
 
-def _last_lines(screen: Screen, shrinking: Shrinking, sizes: str, path: Path, was_interrupted: bool) -> None:
+def _last_lines(screen: Screen, shrinking: Shrinking, sizes: str, path: Path, *, is_cut_short: bool) -> None:
     ending = (
         "no smaller test fails in this way"
         if shrinking.is_done
         else "interrupted: this is the smallest test so far"
-        if was_interrupted
+        if is_cut_short
         else "out of time; to search longer, add --for 10m"
     )
     screen.line("")

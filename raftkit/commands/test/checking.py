@@ -41,14 +41,7 @@ def check_passed_runs(
     except BaseException:
         outcome.note_missing_checks()
         raise
-
-    changed_files = results.records.tested.changed_files
-    if changed_files:
-        outcome.findings = None
-        warn(f"the runs that passed were not checked further, because {changed_files[0]} has changed")
-        outcome.note_missing_checks()
-    else:
-        checks.explain(jobs, warn)
+    checks.explain(jobs, warn)
 
 
 class PassedRunChecks:

@@ -69,8 +69,7 @@ def examine_session(results: SessionResults, jobs: int) -> None:
     folders = ledger.plan.folders
     folders_without_timeline = {folders[test.position] for test in failed_tests if not test.is_examined}
     try:
-        if not records.tested.changed_files:  # otherwise a second run would be of other code
-            examine_failures(failed_tests, jobs, store)
+        examine_failures(failed_tests, jobs, store)
     finally:
         for failed_test in failed_tests:
             if failed_test.like:

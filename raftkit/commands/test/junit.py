@@ -27,8 +27,8 @@ def junit_report(results: SessionResults, tests: list[Test]) -> bytes:
 
     # The plan goes seed by seed, but the report lists all runs of a test together.
     run_cases: list[JunitCase] = []
-    for test in tests:
-        run_cases += cases[suite_path(test), test.id].values()
+    for cases_of_test in cases.values():
+        run_cases += cases_of_test.values()
     outcome = results.outcome
     return command_junit_xml("pytest", run_cases, outcome.ending, outcome.wall_seconds, finding_cases)
 

@@ -43,11 +43,12 @@ def run_session(options: Options) -> int:
         handover = Handover(options.make_settings(selection.implementation), plan)
         was_interrupted = False
         try:
-            pytest_status = run_pytest(handover, reporter, jobs=jobs, max_failures=options.max_failures)
+            pytest_status = _run_plan(handover, reporter, jobs, options.max_failures)
             results = results_of(handover)
             if results is None:
                 return pytest_status or Exit.NOTHING  # pytest has printed why it could not start
-            follow_up(options, selection.tests, results, reporter, jobs)
+            with results.guard:
+                follow_up(options, selection.tests, results, reporter, jobs)
         except KeyboardInterrupt:
             was_interrupted = True
 
@@ -60,9 +61,23 @@ def run_session(options: Options) -> int:
             return results.outcome.ending.exit_code
 
 
+def _run_plan(handover: Handover, reporter: Reporter, jobs: int, max_failures: int) -> int:
+    """Return pytest's exit status. The results are closed then."""
+    try:
+        return run_pytest(handover, reporter, jobs=jobs, max_failures=max_failures)
+    except FileNotFoundError:
+        # Before pytest ends its session, it returns to its first folder. That may have been moved, with the code in it.
+        results = results_of(handover)
+        if results is None or results.outcome.change is None:
+            raise
+        results.close(was_signalled=False)
+        return Exit.FAULT
+
+
 def _conclude(options: Options, selection: Selection, results: SessionResults, reporter: Reporter) -> None:
     """Remember the failures for ``--last-failed``, write the final reports, and print the last screen."""
     outcome = results.outcome
+    results.note_change(results.guard.find_change())
     # Ctrl-C may have come after the last test had passed, but before the field checks.
     if outcome.was_signalled and options.checks_some_passes and outcome.ending.has_passed:
         outcome.note_missing_checks()

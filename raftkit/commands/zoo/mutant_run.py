@@ -2,7 +2,7 @@
 
 import os
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from raftkit.commands.zoo.columns import Column
 from raftkit.commands.zoo.matrix import Cell, cell
@@ -11,6 +11,8 @@ from raftkit.commands.zoo.run_journal import MutantTestRun, RunJournal, judge_di
 from raftkit.model import Limits, Result, Verdict
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
+from raftkit.runner.repeating.one_version import SessionVersion, VersionGuard, suite_digests
+from raftkit.runner.repeating.tested_source import implementation
 from raftkit.runner.request import RunRequest
 from raftkit.suite import Test
 from raftkit.support.paths import impls_dir
@@ -30,7 +32,8 @@ class MutantRun:
     limits: Limits
 
     @property
-    def _implementation(self) -> str:
+    def implementation(self) -> str:
+        """The absolute path of the code that runs."""
         return str(
             impls_dir() / self.column.control if self.mutant.is_control else self.mutant.path.absolute()
         )
@@ -49,7 +52,7 @@ class MutantRun:
             run = self._known(journal, seed, test.id)
             if run is None:
                 if not is_loaded:  # otherwise a mutant that cannot be loaded would count as caught
-                    child.check(self._implementation)
+                    child.check(self.implementation)
                     is_loaded = True
                 run = self.judge(child, seed, test)
                 journal.note(run)
@@ -87,7 +90,7 @@ class MutantRun:
         request = RunRequest(
             suite=os.path.abspath(test.suite),
             test=test.id,
-            implementation=self._implementation,
+            implementation=self.implementation,
             seed=seed,
             limits=self.limits,
             mode=self.column.mode,
@@ -110,3 +113,12 @@ class MutantRun:
             cpu_seconds=result.cpu_seconds,
             lab_ns=result.lab_ns,
         )
+
+
+def guard_of(mutant_runs: list[MutantRun]) -> VersionGuard:
+    """Return a guard for the implementations and the suites of these runs."""
+    specs = dict.fromkeys(run.implementation for run in mutant_runs)
+    sources = [implementation("", spec) for spec in specs]
+    columns = {run.column.name: run.column for run in mutant_runs}
+    tests = [test for column in columns.values() for test in replace(column, draws=False).tests(seed=1)]
+    return VersionGuard(SessionVersion.of(sources, suite_digests(tests)))

@@ -5,11 +5,15 @@ the parent turns that into a verdict, and starts another one.
 
 A busy loop is judged by its CPU time, so the machine's load changes no verdict. A process that sleeps, or computes on
 several cores at once, gets at least 5 s of real time.
+
+Within a session, each answer is about the session's version of the code and the suites. After a change, each request is
+cancelled with ``SourceChanged``; see ``raftkit/runner/repeating/one_version.py``.
 """
 
+import os
 import time
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Hashable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from functools import partial
@@ -17,6 +21,7 @@ from pathlib import Path
 from typing import Any
 
 from raftkit.errors import ContractError, MachineFault, NoIsolation
+from raftkit.errors import RunCancelled as RunCancelled
 from raftkit.model import Result, Verdict
 from raftkit.runner.child import abnormal_result
 from raftkit.runner.child.messages import (
@@ -54,7 +59,9 @@ from raftkit.runner.explaining.examining_limits import (
 )
 from raftkit.runner.judging.first_blame import with_first_blame
 from raftkit.runner.judging.machine_check import may_be_the_machines, run_with_machine_check, was_killed
+from raftkit.runner.repeating.one_version import count_saves, with_one_version
 from raftkit.runner.request import LogEvent, RunRequest
+from raftkit.support.paths import states_file
 from raftkit.support.processes.own_work import Activity
 from raftkit.support.processes.stacks import folder_of
 from raftkit.support.processes.stats import ProcessSample
@@ -95,10 +102,6 @@ def _end_unused_children() -> None:
         _prestarted_children.pop().end()
 
 
-class RunCancelled(Exception):
-    """The caller cancelled a running test."""
-
-
 def never_cancel() -> bool:
     """Go on until the end."""
     return False
@@ -114,6 +117,20 @@ def without_cause(result: Result, why: str) -> Result:
 
 def _changes_activity(frame: FromChild | InvalidBytes, activity: Activity) -> bool:
     return isinstance(frame, Heartbeat) and frame.activity is not activity
+
+
+def _ending_of(answer: Result | CheckPassed | FieldsChecked) -> Hashable:
+    if isinstance(answer, Result):  # in real time, even the traces of one seed differ
+        return answer.verdict, answer.failure and answer.failure.kind
+    return repr(answer)
+
+
+def _remove_output(command: ToChild) -> None:
+    with suppress(OSError, ValueError):  # the run may have no trace
+        if isinstance(command, RunCommand):
+            os.unlink(command.request.trace_file)
+        elif isinstance(command, ExamineCommand):
+            os.unlink(states_file(command.result.trace_file))
 
 
 class RunnerClient:
@@ -341,6 +358,30 @@ class RunnerClient:
         about: abnormal_result.RunInfo,
         on_frame: OnFrame | None,
     ) -> Any:
+        """Return the child's answer about the session's version. Only a verdict on that version is passed on early."""
+        saves = count_saves()
+        has_verdict = False
+
+        def pass_on(news: LogForwarded | Judged) -> None:
+            nonlocal has_verdict
+            if isinstance(news, Judged):
+                if count_saves() != saves:
+                    return
+                has_verdict = True
+            if on_frame is not None:
+                on_frame(news)
+
+        def discard() -> None:
+            self.close()  # the child may remember what it has read
+            if has_verdict:  # it stands, with its trace; only the explanation is in doubt
+                raise RunCancelled("a file was saved meanwhile")
+            _remove_output(frame)
+
+        return with_one_version(partial(self._ask_once, frame, request, about, pass_on), _ending_of, discard)
+
+    def _ask_once(
+        self, frame: ToChild, request: RunRequest, about: abnormal_result.RunInfo, on_frame: OnFrame
+    ) -> Any:
         ending = abnormal_result.AbnormalResult(request, about)
         self._is_idle = False
         try:
@@ -360,9 +401,9 @@ class RunnerClient:
                 self.close()
             raise
 
-    def _pass_on_verdict(self, on_frame: OnFrame | None) -> None:
+    def _pass_on_verdict(self, on_frame: OnFrame) -> None:
         """At an interruption, pass on a failure that the child has sent and that has not been read yet."""
-        if self._process is not None and self._process.is_open and on_frame is not None:
+        if self._process is not None and self._process.is_open:
             for frame in (*self._inbox, *self._process.listen(0.0)):
                 if isinstance(frame, Judged):
                     on_frame(frame)
@@ -390,7 +431,7 @@ class RunnerClient:
     def _wait_for_answer(
         self,
         ending: abnormal_result.AbnormalResult,
-        on_frame: OnFrame | None,
+        on_frame: OnFrame,
         *,
         is_harness_work: bool,
     ) -> Any:
@@ -408,6 +449,7 @@ class RunnerClient:
         make_watchdog = partial(Watchdog, only_harness=self._only_harness)
         dog = make_watchdog(request.limits, time.monotonic(), process.sample(), counts_all=is_harness_work)
         ending.begin(process)
+        next_look = time.monotonic() + LISTEN_SECONDS
         while process.is_open:
             frame = self._next(process)
             match frame:
@@ -432,8 +474,11 @@ class RunnerClient:
                 case Heartbeat(cpu_seconds, memory_bytes, activity):
                     dog.harness = ProcessSample(cpu_seconds, resident_bytes=memory_bytes)
                     dog.activity = activity
-                case LogForwarded() | Judged() if on_frame is not None:
+                case LogForwarded() | Judged():
                     on_frame(frame)
+            if time.monotonic() > next_look:
+                count_saves()  # after an edit, the rest of a long run would be wasted
+                next_look = time.monotonic() + LISTEN_SECONDS
             now, sample = time.monotonic(), process.sample()
             if isinstance(frame, Judged):  # the test is over, and its explanation has limits of its own
                 dog = make_watchdog(ending.begin_explaining(), now, sample, counts_all=True)

@@ -11,6 +11,7 @@ from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.rule_findings import RuleCheck
 from raftkit.runner.gotest.single_run import GoTestRun, RunProgram
+from raftkit.runner.repeating.one_version import with_one_version
 from raftkit.support.explaining_limits import AFTER_STEP_NS
 
 if TYPE_CHECKING:
@@ -36,6 +37,9 @@ class RuleChecker:
         Args:
             run_program: Starts a copy of a server from its disk, if a suspicion needs that witness.
             seeks_stall: Whether to look, too, for something that was overdue at the end.
+
+        Raises:
+            SourceChanged: The lab is no longer that of the program.
         """
         # These are slow to import.
         from raftkit.runner.gotest.tracing.copies import taps_of
@@ -45,7 +49,12 @@ class RuleChecker:
             return taps_of(run_program(replace(tapped.program, **changes)).ended)
 
         sources = self.program.sources if tapped.program.records_fields else None
-        return check_rules(self._reader, tapped.ended, rerun, seeks_stall=seeks_stall, sources=sources)
+
+        def check() -> RuleCheck:
+            return check_rules(self._reader, tapped.ended, rerun, seeks_stall=seeks_stall, sources=sources)
+
+        # The program is built, but the reader looks at the lab's source, and may build it to learn its names.
+        return with_one_version(check, repr, self._forget_reader)
 
     def find_step_at(
         self, found_ns: int, kind: str, whole: GoTestRun, run_program: RunProgram
@@ -64,8 +73,11 @@ class RuleChecker:
         """Return the safety rule that was broken while the names in the lab's messages were learned."""
         if self.program.tapped is not None:
             with suppress(RaftkitError, OSError):  # the user may edit the lab during a batch
-                return self._reader.names.find_failure()
+                return with_one_version(lambda: self._reader.names.find_failure(), bool, self._forget_reader)
         return None
+
+    def _forget_reader(self) -> None:
+        vars(self).pop("_reader", None)
 
     @cached_property
     def _reader(self) -> "TapReader":

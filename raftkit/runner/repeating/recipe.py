@@ -14,6 +14,7 @@ from raftkit.errors import ContractError, NoSuchRun
 from raftkit.model import Limits, RunMode, with_stored_schedule
 from raftkit.model.log_levels import LogLevel
 from raftkit.report.reported_result import repeat_stored
+from raftkit.runner.repeating.one_version import suite_text
 from raftkit.runner.repeating.tested_source import Implementation, find_location, text_digest
 from raftkit.support.paths import RESULT_FILE
 
@@ -99,7 +100,7 @@ def recipe(tested: Implementation, suite: str, seed: int, limits: Limits, mode: 
         raftkit=raftkit.__version__,
         python=platform.python_version(),
         suite=suite,
-        suite_digest=text_digest(Path(suite)),
+        suite_digest=hashlib.sha256(suite_text(suite)).hexdigest() if suite else "",
         implementation=tested,
         implementation_digest=tested.digest,
         seed=seed,

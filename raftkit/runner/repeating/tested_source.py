@@ -20,6 +20,7 @@ from raftkit.course.go.text import source_files
 from raftkit.errors import ContractError
 from raftkit.runner.repeating.python_imports import imported_files, library_folders
 from raftkit.support.paths import impls_dir
+from raftkit.support.suite_files import is_suite, read_beginning
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -175,7 +176,9 @@ def _python_inputs(location: Location, *, isolate: bool) -> list[Path]:
     files, settings = [each.path for each in own], list[Path]()
     if location.is_app:
         files += app_files(location.path.parent)
-        settings += app_files(location.path.parent, APP_SETTINGS)
+        # Suites lie there too, such as the copy in a failure's folder below `-o results`.
+        configs = app_files(location.path.parent, APP_SETTINGS)
+        settings += [file for file in configs if not is_suite(read_beginning(file) or "")]
     return [*imported_files(files, [*roots, *library_folders()], may_read), *settings]
 
 

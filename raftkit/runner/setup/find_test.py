@@ -2,22 +2,17 @@
 
 from contextlib import suppress
 from dataclasses import replace
-from functools import lru_cache
-from pathlib import Path
 
 from raftkit.contract import edition_of
 from raftkit.errors import RaftkitError
 from raftkit.model import Result, schedules
 from raftkit.runner.request import RunRequest
-from raftkit.suite import Suite, Test, load_drawn, load_suite
-
-SUITES_KEPT = 16
-"""The lab has four suites; each random suite is read only once."""
+from raftkit.suite import Test, load_drawn, load_suite
 
 
 def find_test(request: RunRequest) -> Test:
     """Return the request's test from its suite, as the request's seed draws it, and with an app's number of servers."""
-    for test in read_suite(request.suite).tests:
+    for test in load_suite(request.suite).tests:
         if test.id == request.test:
             return _fitted(load_drawn(test, request.seed), request)
     raise RaftkitError(f"{request.suite} has no test {request.test}")
@@ -36,13 +31,3 @@ def with_drawn(result: Result, request: RunRequest) -> Result:
         if (test := find_test(request)).drawn or test.servers in test.other_sizes:
             return replace(result, drawn=test.drawn, servers=test.servers)
     return result
-
-
-def read_suite(path: str) -> Suite:
-    """Return a suite, which is loaded again only after a change."""
-    return _read_suite(path, Path(path).stat().st_mtime_ns)
-
-
-@lru_cache(maxsize=SUITES_KEPT)
-def _read_suite(path: str, modified_ns: int) -> Suite:
-    return load_suite(path)

@@ -2,15 +2,12 @@
 
 import os
 from collections.abc import Sequence
-from contextlib import suppress
-from dataclasses import replace
 from typing import Protocol
 
 from raftkit.contract import default_implementation, locate, name_for_tests
 from raftkit.errors import RaftkitError
 from raftkit.model import RunMode
-from raftkit.runner.repeating.tested_source import Implementation, SourceScope, implementation
-from raftkit.runner.setup.find_test import read_suite
+from raftkit.runner.repeating.tested_source import SourceScope
 from raftkit.suite import Test
 from raftkit.support.paths import impls_dir, suites_dir
 
@@ -60,12 +57,3 @@ class _HasClerks(Protocol):
 def scope_for(mode: RunMode, tests: Sequence[_HasClerks] = ()) -> SourceScope:
     """Return how a run of these tests reads the implementation."""
     return SourceScope(isolate=mode.isolate, with_service=len({test.clerks > 0 for test in tests}) > 1)
-
-
-def tested_by(tested: Implementation, suite: str, test_id: str) -> Implementation:
-    """Add the service to the record of a Raft, if a test has run it. pytest makes the record before it has tests."""
-    with suppress(RaftkitError, OSError):  # the suite may be gone by now
-        if tested.scope and any(test.id == test_id and test.clerks for test in read_suite(suite).tests):
-            whole = implementation(tested.named, tested.spec, replace(tested.scope, with_service=True))
-            return replace(whole, files=whole.files | tested.files)
-    return tested

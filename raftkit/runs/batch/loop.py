@@ -10,6 +10,7 @@ from raftkit.errors import MachineFault
 from raftkit.model import MACHINE_FAULT
 from raftkit.report.screen.terminal import is_silenced
 from raftkit.runner.child.client import RunCancelled
+from raftkit.runner.repeating.one_version import SourceChanged
 from raftkit.runs.batch.dask import ClusterError
 from raftkit.runs.batch.plan.options import StopCondition
 from raftkit.runs.batch.plan.planner import Chunk
@@ -26,7 +27,7 @@ from raftkit.support.machine_faults import fault_of
 
 SHOW_SECONDS = 0.25
 WRITE_SECONDS = 5.0
-"""How often ``run.json`` is written, and the implementation's files are checked for changes."""
+"""How often ``run.json`` is written."""
 
 
 class BatchLoop:
@@ -76,11 +77,14 @@ class BatchLoop:
         with defer_interrupt(self._progress.interrupt):
             try:
                 self._record(rounds)
+            except SourceChanged as change:
+                progress.change = change
+                progress.troubles.append(f"warning: {change}, so raftkit stopped")
             except RunCancelled:
                 pass
             except (OSError, ClusterError, MachineFault) as error:
                 self._progress.troubles.append(f"error: {fault_of(error) or error}")
-            self._write()
+            progress.write_run()
             self._show()
 
     def _tasks(self, chunks: Iterable[Chunk]) -> Iterator[BatchTask]:
@@ -148,7 +152,7 @@ class BatchLoop:
             self._show()
             if now >= self._next_write:
                 self._next_write = now + WRITE_SECONDS
-                self._write()
+                progress.write_run()
         if is_silenced(sys.stdout):
             progress.interrupt()
         if progress.was_interrupted:
@@ -166,16 +170,6 @@ class BatchLoop:
         if cannot_pass and progress.spec.is_gotest:
             raise RunCancelled
         return progress.is_stopping
-
-    def _write(self) -> None:
-        self._progress.write_run()
-        spec = self._progress.spec
-        if spec.is_gotest or self._progress.troubles:  # gotest has built its program, so the user may edit
-            return
-        if changed := ", ".join(name for version in spec.versions for name in version.changed_files):
-            self._progress.troubles.append(
-                f"warning: {changed} changed during the session, so raftkit stopped"
-            )
 
     def _show(self) -> None:
         for reporter in self._reporters:

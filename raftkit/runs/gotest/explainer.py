@@ -2,6 +2,7 @@
 
 import threading
 from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
@@ -10,10 +11,12 @@ from typing import TYPE_CHECKING
 from raftkit.model import Result, RunMode
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.process import GoTestProgram
+from raftkit.runner.repeating.one_version import SourceChanged, with_one_version
 from raftkit.runs.batch.plan.spec import BatchSpec
 from raftkit.runs.batch.record.journal import Entry
 from raftkit.runs.batch.tally.slowest_agreement import ExplainedMiss
 from raftkit.runs.gotest.worker import GoTestWorker
+from raftkit.support.paths import TRACE_FILE, states_file
 
 if TYPE_CHECKING:
     from raftkit.runner.gotest.tracing.tracer import Tracer
@@ -32,29 +35,46 @@ class Explainer:
         """Return a failed result with its cause, or with a warning that says why it has none."""
         assert result.failure is not None
         result = replace(result, failure=replace(result.failure, is_watch_deferred=False))
-        if changed := self.spec.versions[0].changed_files:
-            warning = (
-                f"{result.id} has no trace and no cause: {changed[0]} has changed since the tests were built"
+
+        def discard() -> None:
+            self._forget_tracer()
+            for file in (folder / TRACE_FILE, states_file(folder / TRACE_FILE)):
+                file.unlink(missing_ok=True)
+
+        try:
+            return with_one_version(
+                lambda: self._shared_tracer().explain(result, folder, should_stop, mode=mode),
+                lambda explained: explained.trace_digest,
+                discard,
             )
-            return replace(result, warnings=(*result.warnings, warning))
-        with self._lock:  # a second tracer would build its program again
-            tracer = self._tracer
-        return tracer.explain(result, folder, should_stop, mode=mode)
+        except SourceChanged as change:
+            return replace(
+                result, warnings=(*result.warnings, f"{result.id} has no trace and no cause: {change}")
+            )
 
     def explain_near_miss(self, worker: GoTestWorker, entry: Entry) -> ExplainedMiss | None:
         """Return where the time went in a run with a slow agreement, if that can be shown."""
-        if self.spec.versions[0].changed_files:
-            return None
         from raftkit.runs.gotest.near_miss import explain_near_miss  # slow to import
 
-        with self._lock:
-            tracer = self._tracer
-        return explain_near_miss(worker, tracer, self.spec, entry)
+        with suppress(SourceChanged):
+            return with_one_version(
+                lambda: explain_near_miss(worker, self._shared_tracer(), self.spec, entry),
+                bool,
+                self._forget_tracer,
+            )
+        return None
 
     def prepare(self) -> None:
         """Import and build what explanations need, so that copies of this process need not each do it."""
-        if not self.spec.versions[0].changed_files:
-            self._tracer.prepare()
+        with suppress(SourceChanged):
+            with_one_version(lambda: self._shared_tracer().prepare(), bool, self._forget_tracer)
+
+    def _shared_tracer(self) -> "Tracer":
+        with self._lock:  # a second tracer would build its program again
+            return self._tracer
+
+    def _forget_tracer(self) -> None:
+        vars(self).pop("_tracer", None)  # it may have built its program from another version
 
     @cached_property
     def _tracer(self) -> "Tracer":

@@ -10,6 +10,7 @@ import msgspec
 
 from raftkit.model import WRONG_STEP, RunMode, Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runner.gotest.check_names import all_checks
 from raftkit.runner.gotest.deciding_run import SeedRuns
 from raftkit.runner.gotest.harsh import may_be_deadlocked
 from raftkit.runner.gotest.labs import uses_raft
@@ -18,7 +19,7 @@ from raftkit.runner.gotest.purpose import ForRuleCheck, GoTestPurpose
 from raftkit.runner.gotest.single_run import GoTestRun
 from raftkit.runner.gotest.work import work_of_check, work_of_process
 from raftkit.runner.purpose import ForVariation
-from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.runner.repeating.one_version import SourceChanged
 from raftkit.runs.batch.plan.crash_tests import REFUSED_VOTES
 from raftkit.runs.batch.plan.further_runs import (
     CrashRun,
@@ -41,11 +42,9 @@ class FurtherRunWorker:
 
     Attributes:
         tests: Makes the runs of the lab's own tests.
-        source: The files from which the program was built, if the user can edit them meanwhile.
     """
 
     tests: GoTestWorker
-    source: Implementation | None = None
 
     def close(self) -> None:
         """End the runner child, if a run of raftkit's own tests has started one."""
@@ -65,7 +64,10 @@ class FurtherRunWorker:
         if task.follow_ups is not None and outcome.first_run is not None:
             # The generator reads `checks` as it grows, and so leaves out runs if the earlier ones were costly.
             for further_run in task.follow_ups.after(outcome.first_run, checks):
-                checks += self._make_further(task, further_run)
+                try:
+                    checks += self._make_further(task, further_run)
+                except SourceChanged as change:
+                    checks.append(_not_made(further_run, change))  # the program is built, so the tests go on
         # This comes last, because any check may have had to learn the names in the lab's messages.
         result = replace(outcome.result, side_failure=self.tests.checker(task.mode).find_side_failure())
         return msgspec.structs.replace(outcome, result=result, checks=tuple(checks))
@@ -76,17 +78,12 @@ class FurtherRunWorker:
                 yield self._check(task, further_run)
             case HarshRun():
                 yield self._harsh_run(task, further_run)
-            case CrashRun() if self.source and self.source.changed_files:
-                # These runs need a build of their own, which would no longer be of the tested source.
-                yield left_out(f"{self.source.changed_files[0]} has changed since the build")
             case CrashRun():
                 yield from self._suite_runs.check(further_run, task.limits, task.mode)
             case NoCrashRun(reason):
                 yield left_out(reason)
             case RefusedVotesRun() if not uses_raft(self.tests.package):
                 pass  # such as MapReduce: nobody expects its elections to be tested
-            case RefusedVotesRun() if self.source and self.source.changed_files:
-                yield left_out(f"{self.source.changed_files[0]} has changed since the build", REFUSED_VOTES)
             case RefusedVotesRun():
                 yield self._suite_runs.check_refused_votes(further_run, task.limits, task.mode)
 
@@ -164,6 +161,16 @@ class FurtherRunWorker:
     @cached_property
     def _suite_runs(self) -> SuiteRuns:
         return SuiteRuns(self.tests.package, self.tests.should_stop)
+
+
+def _not_made(further_run: FurtherRun, change: SourceChanged) -> CheckedRun:
+    match further_run:
+        case CrashRun():
+            return left_out(str(change))
+        case RefusedVotesRun():
+            return left_out(str(change), REFUSED_VOTES)
+    skipped = tuple(sorted(all_checks()))
+    return CheckedRun(has_oracles=False, rules=0, blind_spot=str(change), skipped_checks=skipped)
 
 
 def _without_findings(run: GoTestRun) -> GoTestRun:

@@ -2,7 +2,6 @@
 
 import os
 import shlex
-import shutil
 import sys
 from collections.abc import Sequence
 from dataclasses import replace
@@ -10,11 +9,12 @@ from pathlib import Path
 
 import msgspec
 
-from raftkit.contract import locate
 from raftkit.model import Failure
 from raftkit.report.files.json_report import SCHEMA_VERSION, json_test
 from raftkit.report.reported_result import ReportedResult
+from raftkit.runner.repeating.one_version import suite_text
 from raftkit.runner.repeating.recipe import SUITE_COPY, Recipe
+from raftkit.runner.repeating.tested_source import find_location
 from raftkit.support.exit_codes import Exit
 from raftkit.support.files import AtomicFile
 from raftkit.support.paths import RESULT_FILE, impls_dir, suites_dir
@@ -39,7 +39,7 @@ def write_failure_folder(folder: Path, record: ReportedResult, recipe: Recipe) -
     if (
         recipe.suite and Path(recipe.suite) != folder / SUITE_COPY
     ):  # a drawn suite is written there before it runs
-        shutil.copyfile(recipe.suite, folder / SUITE_COPY)
+        (folder / SUITE_COPY).write_bytes(suite_text(recipe.suite))
     head = {"schema_version": SCHEMA_VERSION}
     stored = (
         head | json_test(record) | {"started_in": current_folder(), "recipe": msgspec.to_builtins(recipe)}
@@ -64,7 +64,9 @@ def replace_failure(folder: Path, failure: Failure, **fields: object) -> None:
 def _needed_files(folder: Path, recipe: Recipe) -> list[Path]:
     """What the command reads that comes neither with raftkit nor with the folder."""
     spec = recipe.implementation.spec
-    files = [locate(spec).path, Path(recipe.suite)] if recipe.suite else [Path(spec)]
+    location = find_location(spec)  # it may have gone since the run
+    files = [location.path if location and recipe.suite else Path(spec)]
+    files += [Path(recipe.suite)] if recipe.suite else []
     own = (folder, impls_dir(), suites_dir())
     return [file for file in files if not any(file.is_relative_to(path) for path in own)]
 

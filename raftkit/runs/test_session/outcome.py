@@ -13,6 +13,7 @@ from raftkit.report.checks.check_summary import NO_CHECKS, CheckSummary
 from raftkit.report.ending import CommandEnding
 from raftkit.report.excused_parts import ExcusedParts
 from raftkit.report.screen.terminal import is_silenced
+from raftkit.runner.repeating.one_version import SourceChanged
 from raftkit.runs.batch.tally.side_failures import reported_side_failure
 from raftkit.runs.test_session.ledger import Ledger
 from raftkit.runs.test_session.settings import Settings
@@ -31,6 +32,7 @@ class SessionOutcome:
         started: The time at which the session began, on the monotonic clock.
         lost_reports: A sentence for each report that could not be written. ``ReportFiles`` appends to this list.
         troubles: A sentence for each other reason why the results cannot be trusted.
+        change: The first change of the code or of a suite, if one was seen.
         refusal: The reason why the implementation cannot be loaded, or an empty string.
         findings: The findings in runs that passed. None unless ``raftkit test`` has checked their fields.
         was_signalled: Whether Ctrl-C or another signal has ended the runs.
@@ -42,6 +44,7 @@ class SessionOutcome:
     started: float
     lost_reports: list[str]
     troubles: list[str] = field(default_factory=list)
+    change: SourceChanged | None = None
     refusal: str = ""
     findings: Findings | None = None
     was_signalled: bool = False
@@ -63,6 +66,7 @@ class SessionOutcome:
             side_failure=side_failure,
             excused_parts=self._excused_parts(),
             troubles=self.all_troubles,
+            changed_files=self.change.files if self.change else (),
             refusal=self.refusal,
             was_signalled=self.was_signalled,
             has_lost_output=is_silenced(sys.stdout),

@@ -26,6 +26,7 @@ class SessionRun:
 
     Attributes:
         suite: The absolute path of the test's file.
+        suite_digest: The SHA-256 of that file when the test was read.
         test: The test's id, such as "TestFigure82C".
         name: The run's name in pytest and in JUnit: the test's id, or "TestFigure82C[7]" if there are several seeds.
         clerks: The number of clients of a key/value service; 0 for a test of Raft alone.
@@ -34,6 +35,7 @@ class SessionRun:
     """
 
     suite: str
+    suite_digest: str = ""
     test: str
     seed: int
     name: str
@@ -50,6 +52,7 @@ class SessionRun:
         """Return the run of a test. With ``storms_last``, storms and named scenarios wait for the other tests."""
         return cls(
             suite=suite,
+            suite_digest=test.suite_digest,
             test=test.id,
             seed=seed,
             name=f"{test.id}[{seed}]" if has_seed_in_name else test.id,

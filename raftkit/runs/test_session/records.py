@@ -11,7 +11,6 @@ from raftkit.model import Result, Verdict
 from raftkit.report.reported_result import ReportedResult, repeat_command
 from raftkit.runner.repeating.recipe import Recipe, recipe
 from raftkit.runner.repeating.tested_source import Implementation
-from raftkit.runner.setup.subject import tested_by
 from raftkit.runs.course_tests import gotest_command
 from raftkit.runs.options import run_options
 from raftkit.runs.past.test_names import test_name
@@ -54,8 +53,7 @@ class ResultRecords:
     def recipe(self, position: int) -> Recipe:
         """Return the recipe with which ``raftkit replay`` repeats a run."""
         run = self._ledger.plan.runs[position]
-        implementation = tested_by(self.tested, run.suite, run.test)
-        return recipe(implementation, run.suite, run.seed, self._settings.limits, self._settings.mode)
+        return recipe(self.tested, run.suite, run.seed, self._settings.limits, self._settings.mode)
 
     def failures(self) -> list[ReportedResult]:
         """Return the records of the complete runs that did not pass, in order."""

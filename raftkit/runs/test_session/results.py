@@ -5,6 +5,7 @@ from typing import Protocol
 from raftkit.model import Result
 from raftkit.report.files.report_files import ReportFiles
 from raftkit.report.reported_result import ReportedResult
+from raftkit.runner.repeating.one_version import NOTHING_TESTED, SourceChanged, VersionGuard
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runs.past.history import RUN_FILE
 from raftkit.runs.test_session.files import ResultFiles
@@ -55,6 +56,8 @@ class SessionResults:
             OSError: The file of ``--json`` cannot be written.
         """
         self.settings = settings
+        self.guard = VersionGuard(NOTHING_TESTED)
+        """The controller replaces it before the first result."""
         self._listener = listener
         self.files = ResultFiles(settings.folder, settings.json)
         self.ledger = Ledger(plan, settings.limits.total_ns)
@@ -89,9 +92,7 @@ class SessionResults:
         """Complete the remaining results. Ctrl-C can cut this short, so it may be called again."""
         outcome = self.outcome
         outcome.was_signalled = outcome.was_signalled or was_signalled
-        if not outcome.is_closed:
-            outcome.is_closed = True
-            self._note_changed_source()
+        outcome.is_closed = True
         self._publish(self.ledger.close())
         self.records.untraced().save(self.settings.folder)
 
@@ -100,14 +101,15 @@ class SessionResults:
         # While results come, the next one makes up for a skipped draft. After the last, none would.
         self.files.write_draft(self._json.content, may_skip=not self.outcome.is_closed)
 
-    def _note_changed_source(self) -> None:
-        if not self.ledger.known:
+    def note_change(self, change: SourceChanged | None, *, has_stopped_runs: bool = False) -> None:
+        """Tell of a changed file. If all tests had their verdicts before, the session's verdict stands."""
+        if change is None or self.outcome.change is not None:
             return
-        changed_files = self.records.tested.changed_files
-        if changed_files:
-            self.outcome.troubles.append(
-                f"{changed_files[0]} changed during the session, so the results may mix two versions"
-            )
+        self.outcome.change = change
+        if has_stopped_runs:
+            self.outcome.troubles.append(f"{change}, so raftkit stopped")
+        else:
+            self.files.warnings.append(f"{change}; the results are of the old version")
 
     def _publish(self, changes: LedgerChanges) -> None:
         # The disk comes before the screen, so that a failure that has been reported can be opened.

@@ -112,5 +112,5 @@ def test_no_earlier_report_outlives_a_compile_error(tmp_path):
 def test_a_pass_says_that_a_file_was_saved_since_the_build(tmp_path):
     save = f'os.WriteFile(`{tmp_path}/src/raft/new.go`, []byte("package raft"), 0o600)'
     make_package(tmp_path, f"func TestOne(t *testing.T) {{ {save} }}", "os testing")
-    assert "warning: raft/new.go has changed since the build" in gotest(tmp_path).stdout
+    assert "warning: src/raft/new.go changed during the session" in gotest(tmp_path).stdout
     assert "warning" not in gotest(tmp_path).stdout

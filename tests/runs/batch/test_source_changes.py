@@ -22,10 +22,9 @@ from raftkit.runner.repeating.tested_source import (
     implementation,
     whole_folder,
 )
-from raftkit.runner.setup import subject
 from raftkit.runs.batch.saved_files import SavedFiles, WatchedFiles
 from raftkit.runs.past.replay import changes_since
-from raftkit.support.paths import impls_dir, suites_dir
+from raftkit.support.paths import impls_dir
 from raftkit.worlds.sandbox import isolation_here
 
 
@@ -63,16 +62,6 @@ def append(folder: Path, files: dict[str, str]) -> None:
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         with (folder / name).open("a") as file:
             file.write(text)
-
-
-@pytest.mark.slow
-def test_the_service_counts_only_for_a_test_that_has_run_it(tmp_path):
-    shutil.copytree(impls_dir() / "go/2022/src", tmp_path, dirs_exist_ok=True)
-    raft = version_in(tmp_path, service=False)
-    tests = {"kv.yaml": "TestBasic3A", "2A.yaml": "TestInitialElection2A"}
-    records = [subject.tested_by(raft, str(suites_dir() / suite), test) for suite, test in tests.items()]
-    append(tmp_path, {"kvraft/client.go": "\n"})
-    assert [each.changed_files for each in records] == [["kvraft/client.go"], []]
 
 
 # -- Python

@@ -21,7 +21,9 @@ from raftkit.course.go.text import (
 )
 from raftkit.course.tester_functions import daemon_starters
 from raftkit.errors import ContractError
+from raftkit.runner.gotest.build import total_limit_ns
 from raftkit.runner.gotest.select import part_of
+from raftkit.runner.repeating.tested_source import text_digest
 from raftkit.runs.batch.plan.spec import PlannedTest
 from raftkit.worlds.go import go_line, go_reader, godebug_lines, modules_at_hand
 
@@ -139,6 +141,17 @@ class Handout:
     def digest(self) -> str:
         """SHA-256 of all that a run takes from here."""
         return digest_of(self.files | self.spare_files)
+
+    @cached_property
+    def total_limits_ns(self) -> dict[str, int]:
+        """The time that the course allows for all tests of each lab, by its folder."""
+        return {folder: total_limit_ns(self.root / folder) for folder in self.labs.values()}
+
+    def file_digests(self) -> dict[str, str]:
+        """Return the SHA-256 of each file that a run takes from here, by its absolute path."""
+        files = self.files | self.spare_files
+        digests = {str(self.root / name): hashlib.sha256(data).hexdigest() for name, data in files.items()}
+        return digests | {str(self.root / "go.mod"): text_digest(self.root / "go.mod")}
 
     @cached_property
     def _reader(self) -> GoReader:

@@ -14,6 +14,7 @@ import msgspec
 from raftkit.errors import ContractError
 from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.runner.explaining.failure_signature import failure_signature
+from raftkit.runner.repeating.one_version import count_saves, with_one_version
 from raftkit.runs.batch.dask.bundle import Bundle, pack
 from raftkit.runs.batch.dask.cluster import DaskCluster
 from raftkit.runs.batch.dask.results import EncodedChunk, EncodedOutcome, encode_outcome, receive_outcomes
@@ -61,6 +62,8 @@ class DaskPool(Generic[TaskT]):
             chunks = self._chunks(waiting, lost, refused)
             with closing(self._cluster.answers(run_chunk, chunks, should_stop)) as answers:
                 for answer in answers:
+                    if answer.task.tasks[0].sources.implementations:
+                        count_saves()  # a worker may import a library from a folder that it shares with us
                     if answer.data is not None:
                         yield from receive_outcomes(answer.data, answer.task.tasks)
                     elif len(answer.task.tasks) > 1:
@@ -94,8 +97,8 @@ class DaskPool(Generic[TaskT]):
 
     def _bundle(self, sources: TaskFiles) -> Bundle:
         if self._packed is None or self._packed[0] != sources:
-            bundle = pack(sources.implementations, sources.suites, whole_folders=sources.whole_folders)
-            self._packed = sources, bundle
+            read = partial(pack, sources.implementations, sources.suites, whole_folders=sources.whole_folders)
+            self._packed = sources, with_one_version(read, lambda bundle: tuple(bundle.files.items()))
         return self._packed[1]
 
 

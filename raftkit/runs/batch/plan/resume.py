@@ -10,9 +10,10 @@ import typer
 from raftkit.model import schedules
 from raftkit.report.screen.terminal import say
 from raftkit.runner.repeating.recipe import use_recorded_go
+from raftkit.runner.repeating.tested_source import text_digest
 from raftkit.runs.batch.plan.options import BatchOptions
 from raftkit.runs.batch.plan.seeds import Seeds
-from raftkit.runs.batch.plan.spec import BatchError, BatchSpec, load_spec
+from raftkit.runs.batch.plan.spec import BatchError, BatchSpec, PlannedTest, load_spec
 from raftkit.runs.batch.record.batch_folder import lock_run
 from raftkit.runs.batch.record.journal import JOURNAL_FILE, Entry, JournalReader
 from raftkit.runs.batch.tally.progress import RunProgress
@@ -20,6 +21,7 @@ from raftkit.runs.batch.views.summary import resume_command
 from raftkit.runs.past.history import STRESS_FILE
 from raftkit.runs.past.lookup import all_runs
 from raftkit.runs.past.store import LAST, list_as_last
+from raftkit.support.paths import relative_path, suites_dir
 from raftkit.support.run_names import (
     find_path,
 )
@@ -35,7 +37,7 @@ def reopen(command: str, options: BatchOptions, stack: ExitStack) -> tuple[Path,
     """Lock the batch that the options name. Return its folder, and its spec as the options change it.
 
     Raises:
-        BatchError: There is no such batch, or its code has changed.
+        BatchError: There is no such batch, or its code or one of its suites has changed.
     """
     *tests, name = [*options.names, *([str(options.output)] if options.output else [])] or [""]
     folder = lock_run(_find_batch(name, command), stack)
@@ -57,10 +59,19 @@ def reopen(command: str, options: BatchOptions, stack: ExitStack) -> tuple[Path,
         seeds = Seeds(first=seeds.first, count=options.runs)
     for note in use_recorded_go(spec.versions[0]):
         raise BatchError(f"{note}\n  try: install that version, or start a new session, without --resume")
-    _refuse_changed_code(spec)
+    spec = msgspec.structs.replace(spec, tests=tuple(map(_with_suite_digest, spec.tests)))
+    _refuse_changed_files(spec)
     return folder, msgspec.structs.replace(
         spec, seeds=_with_recorded(seeds, folder), keep=options.keep or spec.keep
     )
+
+
+def _with_suite_digest(test: PlannedTest) -> PlannedTest:
+    """Take a suite as it is now if the batch has no digest of it, or if an upgrade of raftkit may have added tests."""
+    suite = Path(test.suite)
+    if test.suite_digest and not suite.is_relative_to(suites_dir()):
+        return test
+    return msgspec.structs.replace(test, suite_digest=text_digest(suite))
 
 
 def _with_recorded(seeds: Seeds, folder: Path) -> Seeds:
@@ -77,7 +88,6 @@ def _with_recorded(seeds: Seeds, folder: Path) -> Seeds:
 
 def resume(spec: BatchSpec, folder: Path, jobs: int) -> RunProgress:
     """Count the earlier runs of a reopened batch. It becomes the last one, which ``raftkit why`` opens."""
-    _refuse_changed_code(spec)  # again, because a file may have been saved during a build
     if spec != load_spec(folder):
         spec.save(folder)
     list_as_last(folder, spec.seeds.at(0))
@@ -116,11 +126,15 @@ def _unchanged_options(options: BatchOptions, spec: BatchSpec) -> list[str]:
     return [option for option in is_same if is_same[option]]
 
 
-def _refuse_changed_code(spec: BatchSpec) -> None:
-    if changed := spec.versions[0].changed_files:
+def _refuse_changed_files(spec: BatchSpec) -> None:
+    changed = spec.versions[0].changed_files
+    for suite, digest in {test.suite: test.suite_digest for test in spec.tests if test.suite}.items():
+        if not digest or text_digest(Path(suite)) != digest:  # it has no digest if it is gone
+            changed.append(relative_path(suite))
+    if changed:
         raise BatchError(
-            f"{', '.join(changed)} changed since that session began, so the earlier results are about "
-            "different code\n  try: start a new session, without --resume"
+            f"{', '.join(changed)} changed since that session began, so its results are of another version\n"
+            "  try: undo the change, or start a new session, without --resume"
         )
 
 

@@ -14,7 +14,8 @@ import msgspec
 from raftkit.contract import service_title, title_of
 from raftkit.errors import RaftkitError
 from raftkit.model import Clock, Limits, RunMode, with_stored_schedule
-from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.runner.repeating.one_version import SessionVersion, VersionGuard, suite_digests
+from raftkit.runner.repeating.tested_source import Implementation, SourceScope, implementation
 from raftkit.runs.batch.plan.seeds import Seeds
 from raftkit.runs.chaos import ChaosOptions
 from raftkit.runs.past.history import STRESS_FILE
@@ -34,6 +35,7 @@ class PlannedTest(msgspec.Struct, frozen=True, kw_only=True):
         id: Its name in its suite.
         command: Its name for ``raftkit test``; empty where each seed draws its own suite.
         suite: Absolute path; empty where each seed draws its own, and for a Go package's own test.
+        suite_digest: The SHA-256 of that file when the batch began; empty in batches of releases up to 1.7.0.
         part: ``2A`` .. ``2D``, or what the suite says.
         title: The lab's title.
         cost: Processor time relative to an ordinary test.
@@ -46,6 +48,7 @@ class PlannedTest(msgspec.Struct, frozen=True, kw_only=True):
     id: str
     command: str
     suite: str
+    suite_digest: str = ""
     part: str
     title: str
     servers: int
@@ -120,6 +123,15 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
     def is_chaos(self) -> bool:
         """Whether seeds draw their suites."""
         return any(test.chaos is not None for test in self.tests)
+
+    def guard(self) -> VersionGuard:
+        """Return a guard for the version that the batch tests."""
+        scope = SourceScope(isolate=self.mode.isolate)
+        # A record without a scope also has files that the implementation does not use.
+        sources = [
+            each if each.scope else implementation(each.named, each.spec, scope) for each in self.versions
+        ]
+        return VersionGuard(SessionVersion.of(sources, suite_digests(self.tests)))
 
     def test(self, name: str) -> PlannedTest:
         """Return the test with this name."""

@@ -38,6 +38,7 @@ def name_tests(tests: Sequence[Test]) -> tuple[PlannedTest, ...]:
             id=test.id,
             command=test.id if is_lab else f"{test.suite}::{test.id}",
             suite=suite,
+            suite_digest=test.suite_digest,
             part=test.part,
             title=test.title,
             servers=test.servers,

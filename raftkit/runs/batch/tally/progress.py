@@ -20,6 +20,7 @@ from raftkit.report.files.json_report import VERSIONS
 from raftkit.report.files.report_files import ReportFiles
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen.terminal import is_silenced
+from raftkit.runner.repeating.one_version import SourceChanged
 from raftkit.runs.batch.plan.hunt_shares import LATER_HUNT_WORK
 from raftkit.runs.batch.plan.planner import Planner, has_further_runs
 from raftkit.runs.batch.plan.second_runs import EARLY_SEEDS, LATER_WORK
@@ -65,6 +66,7 @@ class RunProgress:
         self.was_interrupted = False
         self.troubles: list[str] = []
         """What has ended the run early, in lines for people. Such a run has not passed."""
+        self.change: SourceChanged | None = None
         self.refusal = ""
         self.app_variables = ""
         self.side_failure: SideFailure | None = None
@@ -193,6 +195,12 @@ class RunProgress:
         """Note something for the summary that does not bear on the verdict."""
         self.warnings.append(f"warning: {text}")
 
+    def note_late_change(self, change: SourceChanged | None) -> None:
+        """Tell of a change that has stopped no run, and so leaves the verdict as it is."""
+        if change and not self.change:
+            self.change = change
+            self.warn(f"{change}; the results are of the old version")
+
     # --- counting runs ---
 
     def resume(self) -> None:
@@ -275,6 +283,7 @@ class RunProgress:
             side_failure=reported_side_failure(side, named, self.spec.mode) if side else None,
             excused_parts=self._excused_parts.sentences(),
             troubles=(*self.troubles, *(f"error: {text}" for text in errors)),
+            changed_files=self.change.files if self.change else (),
             refusal=self.refusal,
             was_signalled=self.was_interrupted,
             has_lost_output=is_silenced(sys.stdout),

@@ -299,12 +299,9 @@ def left_lines(progress: RunProgress) -> Iterator[Line]:
         others = f" and {pluralize(len(tests) - 1, 'other test')}" if tests[1:] else ""
         yield f"no run of {sanitize_line(tests[0])}{others} has passed; try more seeds", "yellow"
     left = (0 if progress.planner.size is None else progress.missing) + progress.tally.all.errors
-    versions = progress.spec.versions
-    if left and len(versions) == 1 and progress.is_kept and not versions[0].changed_files:
-        yield (
-            f"{pluralize(left, 'run')} left; to continue: {resume_command(progress.folder, progress.spec)}",
-            "",
-        )
+    if left and len(progress.spec.versions) == 1 and progress.is_kept:
+        advice = "undo the change, and run" if progress.change else "to continue"
+        yield f"{pluralize(left, 'run')} left; {advice}: {resume_command(progress.folder, progress.spec)}", ""
 
 
 def resume_command(folder: Path, spec: BatchSpec) -> str:
