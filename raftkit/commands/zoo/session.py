@@ -22,6 +22,7 @@ from raftkit.commands.zoo import (
 from raftkit.commands.zoo.columns import SERVICE_COLUMN, columns_named
 from raftkit.commands.zoo.markdown import page
 from raftkit.commands.zoo.matrix import read_known
+from raftkit.commands.zoo.mutant_run import guard_of
 from raftkit.commands.zoo.mutants import with_header
 from raftkit.commands.zoo.summary import cell_line, names, problem_lines, summary, table
 from raftkit.contract import defines_raft, defines_service
@@ -82,7 +83,7 @@ def run_zoo(options: ZooOptions) -> int:
     else:
         matrix = _matrix_of_before(options.update, read_mutants(folder), columns, control)
     screen = open_screen()
-    with interrupt_on_signals(), ExitStack() as stack:
+    with interrupt_on_signals(), guard_of(mutant_runs), ExitStack() as stack:
         try:
             _run_all(options, mutant_runs, matrix, screen, stack)
         except KeyboardInterrupt:
