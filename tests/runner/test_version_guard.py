@@ -15,6 +15,7 @@ from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.repeating import one_version
 from raftkit.runner.repeating.one_version import (
     AGREEING_ATTEMPTS,
+    MOST_ATTEMPTS,
     SessionVersion,
     SourceChanged,
     VersionGuard,
@@ -97,14 +98,28 @@ def test_an_error_counts_only_if_no_file_was_written_meanwhile(raft):
         with_one_version(load, str)
 
 
-def test_if_a_file_is_always_touched_several_attempts_must_agree(raft):
-    endings = ["failed", "passed", "failed", *["passed"] * AGREEING_ATTEMPTS]
-
+def run_while_saving(raft, endings):
     def run():
         save(raft, CODE)
         return endings.pop(0)
 
-    assert (with_one_version(run, str), endings) == ("passed", [])
+    return with_one_version(run, lambda ending: ending)
+
+
+@pytest.mark.parametrize(
+    "endings", [["failed", None, *["failed"] * AGREEING_ATTEMPTS, None, None], ["failed"] * AGREEING_ATTEMPTS]
+)
+def test_if_a_file_is_always_touched_a_failure_counts_only_if_all_attempts_agree(raft, endings):
+    left = list(endings)
+    assert (run_while_saving(raft, left), left) == (endings[-1], [])
+
+
+def test_no_disturbed_failure_counts_once_a_file_was_found_half_saved(raft, monkeypatch):
+    monkeypatch.setattr(one_version, "SAVE_SECONDS", 1000)
+    monkeypatch.setattr(one_version.time, "sleep", lambda _: raft.write_text(CODE))
+    save(raft, "")
+    with pytest.raises(SourceChanged, match=r"raft\.py"):
+        run_while_saving(raft, ["failed"] * MOST_ATTEMPTS)
 
 
 def test_a_change_that_was_seen_is_not_forgotten(raft):

@@ -120,9 +120,14 @@ def _changes_activity(frame: FromChild | InvalidBytes, activity: Activity) -> bo
 
 
 def _ending_of(answer: Result | CheckPassed | FieldsChecked) -> Hashable:
-    if isinstance(answer, Result):  # in real time, even the traces of one seed differ
-        return answer.verdict, answer.failure and answer.failure.kind
-    return repr(answer)
+    if isinstance(answer, Result) and answer.verdict is not Verdict.PASSED:
+        return (
+            answer.verdict,
+            answer.failure and answer.failure.kind,
+        )  # in real time, the traces of a seed differ
+    if isinstance(answer, FieldsChecked) and (answer.wrong_steps or answer.could_not_start):
+        return repr(answer)
+    return None
 
 
 def _remove_output(command: ToChild) -> None:

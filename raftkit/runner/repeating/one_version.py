@@ -30,8 +30,10 @@ from raftkit.support.text import pluralize, sanitize_line
 
 SAVE_SECONDS = 1.0
 """While an editor saves a file, that is missing or incomplete. It has so long to get its old contents back."""
-AGREEING_ATTEMPTS = 3
-"""If a tool keeps touching a file, no attempt is undisturbed. So many in a row must then end in the same way."""
+CLEAN_ATTEMPTS = 3
+AGREEING_ATTEMPTS = 8
+MOST_ATTEMPTS = 30
+"""See :meth:`VersionGuard.accepts`."""
 
 T = TypeVar("T")
 
@@ -108,6 +110,8 @@ class VersionGuard:
         self._folders = {os.path.dirname(path) for path in version.digests} if version.roots else set()
         self._names: list[set[str]] = []
         self._saves = 0
+        self._written: list[str] = []
+        self._has_seen_half_save = False
         self._change: SourceChanged | None = None
         self.texts: dict[str, bytes] = {}
         """The contents of each file in this version, up to the size of the largest suite."""
@@ -140,12 +144,31 @@ class VersionGuard:
                 self._change = SourceChanged(paths)
             return self._change
 
+    def accepts(self, endings: list[Hashable]) -> bool:
+        """Whether the last of some attempts counts, although a file was written during each of them.
+
+        A tool may touch a file all the time. Then no attempt is undisturbed, and we go by how they have ended. A file
+        that is half saved makes a run fail, so a failure needs much more evidence than a pass, whose ending is None.
+
+        Raises:
+            SourceChanged: There have been too many attempts.
+        """
+        if endings[-1] is None:
+            return endings.count(None) >= CLEAN_ATTEMPTS
+        if len(endings) >= MOST_ATTEMPTS:
+            self._change = SourceChanged(self._written)
+            raise self._change
+        have_all_agreed = len(endings) >= AGREEING_ATTEMPTS and len(set(endings)) == 1
+        return have_all_agreed and not self._has_seen_half_save
+
     def _changed_files(self) -> list[str]:
         digests = self._version.digests
         deadline = time.monotonic() + SAVE_SECONDS
         # The stamps come before the contents, so that the next look notices a save between the two.
         while (stamps := list(map(change_stamp, digests))) != self._stamps:
             self._saves += 1
+            pairs = zip(digests, stamps, self._stamps, strict=False)  # the first look has no earlier stamps
+            self._written = [path for path, new, old in pairs if new != old] or self._written
             texts = {path: _read_start(path) for path in digests}
             changed = [path for path in digests if _digest_of(path, texts[path]) != digests[path]]
             if not changed:
@@ -154,7 +177,7 @@ class VersionGuard:
             is_being_saved = all(self.texts.get(path, b"").startswith(texts[path]) for path in changed)
             if not is_being_saved or time.monotonic() > deadline:
                 return changed
-            self._stamps = []
+            self._stamps, self._has_seen_half_save = [], True
             time.sleep(0.01)
         return []
 
@@ -192,6 +215,7 @@ def with_one_version(
 
     Args:
         ending: Says how an attempt has ended, without what differs between equal attempts, such as their times.
+            It returns None if the attempt has found nothing wrong.
         discard: Removes what an attempt that does not count has left, also in caches.
 
     Raises:
@@ -209,11 +233,11 @@ def with_one_version(
             except (RaftkitError, OSError) as raised:  # a file that is half saved does not load
                 error = raised
                 endings.append(str(error))
-            is_undisturbed = count_saves() == saves
+            is_accepted = count_saves() == saves or _guard.accepts(endings)
         except SourceChanged:
             discard()
             raise
-        if is_undisturbed or endings[-AGREEING_ATTEMPTS:] == endings[-1:] * AGREEING_ATTEMPTS:
+        if is_accepted:
             if error is not None:
                 raise error
             return result

@@ -67,7 +67,7 @@ class Explainer:
     def prepare(self) -> None:
         """Import and build what explanations need, so that copies of this process need not each do it."""
         with suppress(SourceChanged):
-            with_one_version(lambda: self._shared_tracer().prepare(), bool, self._forget_tracer)
+            with_one_version(lambda: self._shared_tracer().prepare(), lambda _: None, self._forget_tracer)
 
     def _shared_tracer(self) -> "Tracer":
         with self._lock:  # a second tracer would build its program again
