@@ -49,7 +49,9 @@ class SuiteItem(pytest.Item):
         try:
             result = worker.run(self.position)
         except SourceChanged as change:
-            self.raftkit_message = encode(FilesChanged(paths=change.paths))
+            self.raftkit_message = encode(
+                FilesChanged(paths=change.paths, is_only_rewritten=change.is_only_rewritten)
+            )
             pytest.skip(f"not run: {change}")
         except ContractError as error:
             # All other runs would end in the same way.

@@ -48,6 +48,7 @@ class FilesChanged(msgspec.Struct, frozen=True, kw_only=True, tag=True):
     """A run has no result, because these files are no longer those of the session's version."""
 
     paths: tuple[str, ...]
+    is_only_rewritten: bool
 
 
 WorkerMessage: TypeAlias = ItemsCollected | RunResult | ImplementationRefused | FilesChanged

@@ -14,7 +14,6 @@ from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.repeating import one_version
 from raftkit.runner.repeating.one_version import (
-    AGREEING_ATTEMPTS,
     MOST_ATTEMPTS,
     SessionVersion,
     SourceChanged,
@@ -66,7 +65,7 @@ def raft(files):
 
 def test_undisturbed_work_is_done_once_whatever_else_is_written(raft):
     calls = []
-    with_one_version(lambda: calls.append(Path("raft.log").write_text("elected")), bool)
+    with_one_version(lambda: calls.append(Path("raft.log").write_text("elected")))
     assert len(calls) == 1
 
 
@@ -82,7 +81,7 @@ def test_work_that_has_read_an_undone_edit_is_repeated(raft):
         save(raft, CODE)
         return text
 
-    assert with_one_version(read, str, lambda: discarded.append(True)) == CODE
+    assert with_one_version(read, lambda: discarded.append(True)) == CODE
     assert discarded == [True]
 
 
@@ -95,36 +94,35 @@ def test_an_error_counts_only_if_no_file_was_written_meanwhile(raft):
         raise ContractError(errors.pop(0))
 
     with pytest.raises(ContractError, match="really broken"):
-        with_one_version(load, str)
+        with_one_version(load)
 
 
-def run_while_saving(raft, endings):
+def run_while_saving(raft, saves):
+    """Return the number of attempts at some work that saves the file during its first attempts."""
+    attempts = []
+
     def run():
-        save(raft, CODE)
-        return endings.pop(0)
+        attempts.append(True)
+        if len(attempts) <= saves:
+            save(raft, CODE)
+        return len(attempts)
 
-    return with_one_version(run, lambda ending: ending)
-
-
-@pytest.mark.parametrize(
-    "endings", [["failed", None, *["failed"] * AGREEING_ATTEMPTS, None, None], ["failed"] * AGREEING_ATTEMPTS]
-)
-def test_if_a_file_is_always_touched_a_failure_counts_only_if_all_attempts_agree(raft, endings):
-    left = list(endings)
-    assert (run_while_saving(raft, left), left) == (endings[-1], [])
+    return with_one_version(run)
 
 
-def test_no_disturbed_failure_counts_once_a_file_was_found_half_saved(raft, monkeypatch):
-    monkeypatch.setattr(one_version, "SAVE_SECONDS", 1000)
-    monkeypatch.setattr(one_version.time, "sleep", lambda _: raft.write_text(CODE))
-    save(raft, "")
-    with pytest.raises(SourceChanged, match=r"raft\.py"):
-        run_while_saving(raft, ["failed"] * MOST_ATTEMPTS)
+def test_the_first_attempt_without_a_save_counts(raft):
+    assert run_while_saving(raft, MOST_ATTEMPTS - 1) == MOST_ATTEMPTS
+
+
+def test_if_a_file_is_always_saved_no_attempt_counts(raft):
+    with pytest.raises(SourceChanged) as change:
+        run_while_saving(raft, MOST_ATTEMPTS)
+    assert (change.value.files, change.value.is_only_rewritten) == (("raft.py",), True)
 
 
 def test_a_change_that_was_seen_is_not_forgotten(raft):
     with pytest.raises(SourceChanged):
-        with_one_version(lambda: save(raft, "another version"), bool)
+        with_one_version(lambda: save(raft, "another version"))
     save(raft, CODE)
     with pytest.raises(SourceChanged) as change:
         count_saves()

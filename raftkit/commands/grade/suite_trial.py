@@ -77,7 +77,7 @@ class SuiteTrials:
         own = [test for test in rubric.suite_tests if not Path(test.test.suite).is_relative_to(suites_dir())]
         terms = run_conditions(self._limits, self._mode)
         own_rubric = replace(rubric, tests=tuple(own))
-        self._digests = with_one_version(lambda: resume_fingerprint(own_rubric, terms, schedule), repr).tests
+        self._digests = with_one_version(lambda: resume_fingerprint(own_rubric, terms, schedule)).tests
         self._tests = own
         self._trials: dict[str, Trial] = {}
         with suppress(OSError, msgspec.DecodeError, UnicodeDecodeError):

@@ -13,7 +13,7 @@ cancelled with ``SourceChanged``; see ``raftkit/runner/repeating/one_version.py`
 import os
 import time
 from collections import deque
-from collections.abc import Callable, Hashable, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from functools import partial
@@ -117,17 +117,6 @@ def without_cause(result: Result, why: str) -> Result:
 
 def _changes_activity(frame: FromChild | InvalidBytes, activity: Activity) -> bool:
     return isinstance(frame, Heartbeat) and frame.activity is not activity
-
-
-def _ending_of(answer: Result | CheckPassed | FieldsChecked) -> Hashable:
-    if isinstance(answer, Result) and answer.verdict is not Verdict.PASSED:
-        return (
-            answer.verdict,
-            answer.failure and answer.failure.kind,
-        )  # in real time, the traces of a seed differ
-    if isinstance(answer, FieldsChecked) and (answer.wrong_steps or answer.could_not_start):
-        return repr(answer)
-    return None
 
 
 def _remove_output(command: ToChild) -> None:
@@ -382,7 +371,7 @@ class RunnerClient:
                 raise RunCancelled("a file was saved meanwhile")
             _remove_output(frame)
 
-        return with_one_version(partial(self._ask_once, frame, request, about, pass_on), _ending_of, discard)
+        return with_one_version(partial(self._ask_once, frame, request, about, pass_on), discard)
 
     def _ask_once(
         self, frame: ToChild, request: RunRequest, about: abnormal_result.RunInfo, on_frame: OnFrame

@@ -19,10 +19,6 @@ if TYPE_CHECKING:
     from raftkit.runner.gotest.tracing.taps import Tap
 
 
-def _findings_of(check: RuleCheck) -> str | None:
-    return repr(check) if check.broken_rule or check.wrong_steps or check.stall else None
-
-
 @dataclass(frozen=True)
 class RuleChecker:
     """It remembers what it has read of the lab's source, so one checker should serve all runs of a program.
@@ -58,7 +54,7 @@ class RuleChecker:
             return check_rules(self._reader, tapped.ended, rerun, seeks_stall=seeks_stall, sources=sources)
 
         # The program is built, but the reader looks at the lab's source, and may build it to learn its names.
-        return with_one_version(check, _findings_of, self._forget_reader)
+        return with_one_version(check, self._forget_reader)
 
     def find_step_at(
         self, found_ns: int, kind: str, whole: GoTestRun, run_program: RunProgram
@@ -79,7 +75,6 @@ class RuleChecker:
             with suppress(RaftkitError, OSError):  # the user may edit the lab during a batch
                 return with_one_version(
                     lambda: self._reader.names.find_failure(),
-                    lambda side: side and side.failure.kind,
                     self._forget_reader,
                 )
         return None

@@ -11,11 +11,12 @@ So each result that a command gets is of the first version, and may be stored an
 copy of the files, because an implementation may read any path, and traces name its files.
 """
 
+import copy
 import hashlib
 import os
 import threading
 import time
-from collections.abc import Callable, Hashable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -30,10 +31,8 @@ from raftkit.support.text import pluralize, sanitize_line
 
 SAVE_SECONDS = 1.0
 """While an editor saves a file, that is missing or incomplete. It has so long to get its old contents back."""
-CLEAN_ATTEMPTS = 3
-AGREEING_ATTEMPTS = 8
-MOST_ATTEMPTS = 30
-"""See :meth:`VersionGuard.accepts`."""
+MOST_ATTEMPTS = 10
+"""A touch cannot be told from an edit that was undone. So the session stops if no attempt is undisturbed."""
 
 T = TypeVar("T")
 
@@ -41,12 +40,15 @@ T = TypeVar("T")
 class SourceChanged(RunCancelled, RaftkitError):
     """Files of the session, given by their absolute paths, are no longer what they were. That cancels all its runs."""
 
-    def __init__(self, paths: Iterable[str]) -> None:
+    def __init__(self, paths: Iterable[str], *, is_only_rewritten: bool = False) -> None:
+        self.is_only_rewritten = is_only_rewritten
         first, *_ = self.paths = tuple(paths)
         self.files = self.paths
         with suppress(FileNotFoundError):  # the current folder may have been deleted, too
             self.files = tuple(map(relative_path, self.paths))
         what = "changed" if os.path.exists(first) else "was moved or deleted"
+        if is_only_rewritten:
+            what = "was saved or touched again and again"
         others = f" (and {pluralize(len(self.files) - 1, 'more file')})" if self.files[1:] else ""
         super().__init__(f"{sanitize_line(self.files[0])} {what} during the session{others}")
 
@@ -111,7 +113,6 @@ class VersionGuard:
         self._names: list[set[str]] = []
         self._saves = 0
         self._written: list[str] = []
-        self._has_seen_half_save = False
         self._change: SourceChanged | None = None
         self.texts: dict[str, bytes] = {}
         """The contents of each file in this version, up to the size of the largest suite."""
@@ -134,7 +135,7 @@ class VersionGuard:
             SourceChanged: A file has changed, now or at an earlier look.
         """
         if change := self.find_change():
-            raise SourceChanged(change.paths)  # threads must not share one exception
+            raise copy.copy(change)  # threads must not share one exception
         return self._saves
 
     def find_change(self) -> SourceChanged | None:
@@ -144,22 +145,11 @@ class VersionGuard:
                 self._change = SourceChanged(paths)
             return self._change
 
-    def accepts(self, endings: list[Hashable]) -> bool:
-        """Whether the last of some attempts counts, although a file was written during each of them.
-
-        A tool may touch a file all the time. Then no attempt is undisturbed, and we go by how they have ended. A file
-        that is half saved makes a run fail, so a failure needs much more evidence than a pass, whose ending is None.
-
-        Raises:
-            SourceChanged: There have been too many attempts.
-        """
-        if endings[-1] is None:
-            return endings.count(None) >= CLEAN_ATTEMPTS
-        if len(endings) >= MOST_ATTEMPTS:
-            self._change = SourceChanged(self._written)
-            raise self._change
-        have_all_agreed = len(endings) >= AGREEING_ATTEMPTS and len(set(endings)) == 1
-        return have_all_agreed and not self._has_seen_half_save
+    def give_up(self) -> SourceChanged:
+        """Treat the files that were last written as changed, although they have their old contents."""
+        with self._lock:
+            self._change = self._change or SourceChanged(self._written, is_only_rewritten=True)
+            return copy.copy(self._change)
 
     def _changed_files(self) -> list[str]:
         digests = self._version.digests
@@ -177,7 +167,7 @@ class VersionGuard:
             is_being_saved = all(self.texts.get(path, b"").startswith(texts[path]) for path in changed)
             if not is_being_saved or time.monotonic() > deadline:
                 return changed
-            self._stamps, self._has_seen_half_save = [], True
+            self._stamps = []
             time.sleep(0.01)
         return []
 
@@ -208,40 +198,35 @@ def suite_text(path: str) -> bytes:
     return _guard.texts.get(path) or _read_start(path)
 
 
-def with_one_version(
-    work: Callable[[], T], ending: Callable[[T], Hashable], discard: Callable[[], None] = lambda: None
-) -> T:
+def with_one_version(work: Callable[[], T], discard: Callable[[], None] = lambda: None) -> T:
     """Return the result of work that reads the session's files, or raise its error. Either is of the session's version.
 
     Args:
-        ending: Says how an attempt has ended, without what differs between equal attempts, such as their times.
-            It returns None if the attempt has found nothing wrong.
         discard: Removes what an attempt that does not count has left, also in caches.
 
     Raises:
         SourceChanged: A file has changed.
     """
-    endings: list[Hashable] = []
-    while True:
-        saves, error = count_saves(), None
+    for _ in range(MOST_ATTEMPTS):
+        saves = count_saves()
+        error = None
         try:
             try:
                 result = work()
-                endings.append(ending(result))
             except RunCancelled:
                 raise
             except (RaftkitError, OSError) as raised:  # a file that is half saved does not load
                 error = raised
-                endings.append(str(error))
-            is_accepted = count_saves() == saves or _guard.accepts(endings)
+            is_undisturbed = count_saves() == saves
         except SourceChanged:
             discard()
             raise
-        if is_accepted:
+        if is_undisturbed:
             if error is not None:
                 raise error
             return result
         discard()
+    raise _guard.give_up()
 
 
 def _read_start(path: str) -> bytes:

@@ -44,7 +44,6 @@ class Explainer:
         try:
             return with_one_version(
                 lambda: self._shared_tracer().explain(result, folder, should_stop, mode=mode),
-                lambda explained: explained.trace_digest,
                 discard,
             )
         except SourceChanged as change:
@@ -59,7 +58,6 @@ class Explainer:
         with suppress(SourceChanged):
             return with_one_version(
                 lambda: explain_near_miss(worker, self._shared_tracer(), self.spec, entry),
-                bool,
                 self._forget_tracer,
             )
         return None
@@ -67,7 +65,7 @@ class Explainer:
     def prepare(self) -> None:
         """Import and build what explanations need, so that copies of this process need not each do it."""
         with suppress(SourceChanged):
-            with_one_version(lambda: self._shared_tracer().prepare(), lambda _: None, self._forget_tracer)
+            with_one_version(lambda: self._shared_tracer().prepare(), self._forget_tracer)
 
     def _shared_tracer(self) -> "Tracer":
         with self._lock:  # a second tracer would build its program again

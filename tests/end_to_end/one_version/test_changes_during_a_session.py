@@ -8,7 +8,6 @@ import os
 import shutil
 import subprocess
 import sys
-import threading
 from dataclasses import dataclass
 from pathlib import Path
 from xml.etree import ElementTree
@@ -215,20 +214,13 @@ def test_resume_needs_the_first_version_and_counts_only_its_runs(tmp_path, kind)
 @pytest.mark.parametrize("command", ["test", "test -j 2", "pytest", "stress -j 2"])
 def test_touching_and_saving_the_same_text_stop_nothing(tmp_path, command, kind):
     lab = make_lab(tmp_path, kind)
-    has_ended = threading.Event()
 
-    def keep_touching():
-        while not has_ended.wait(0.02):
-            os.utime(lab.file)
+    def touch_and_save():
+        os.utime(lab.file)
+        save_again(lab)
 
-    toucher = threading.Thread(target=keep_touching)
-    toucher.start()
-    try:
-        code, output = lab.run(*command_line(command, lab, seeds="1..6"), then=lambda: save_again(lab))
-    finally:
-        has_ended.set()
-        toucher.join()
-    assert (code, lab.report()["counts"]["passed"]) == (Exit.PASSED, 6), output
+    code, output = lab.run(*command_line(command, lab, seeds="1..20"), then=touch_and_save)
+    assert (code, lab.report()["counts"]["passed"]) == (Exit.PASSED, 20), output
     assert "changed_files" not in lab.report()
 
 
@@ -268,6 +260,13 @@ def test_a_change_that_is_undone_within_a_run_fails_nothing(tmp_path, command):
     assert lab.report()["counts"]["failed"] == 0, output
     # If raftkit happens to look at that moment, it stops. Otherwise it repeats the run.
     assert code == (Exit.FAULT if "changed_files" in lab.report() else Exit.PASSED)
+
+
+@pytest.mark.parametrize("command", ["test", "stress"])
+def test_no_run_counts_if_a_file_is_touched_during_each(tmp_path, command):
+    lab = make_script(tmp_path, "touch start.sh")
+    code, output = lab.run(*command_line(command, lab, seeds="1"))
+    assert (code, "start.sh was saved or touched again and again" in output) == (Exit.FAULT, True), output
 
 
 def test_plain_pytest_watches_the_service_that_runs_on_a_named_raft(tmp_path):

@@ -98,7 +98,7 @@ class DaskPool(Generic[TaskT]):
     def _bundle(self, sources: TaskFiles) -> Bundle:
         if self._packed is None or self._packed[0] != sources:
             read = partial(pack, sources.implementations, sources.suites, whole_folders=sources.whole_folders)
-            self._packed = sources, with_one_version(read, lambda bundle: tuple(bundle.files.items()))
+            self._packed = sources, with_one_version(read)
         return self._packed[1]
 
 
