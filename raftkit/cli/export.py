@@ -85,5 +85,7 @@ def _write(lines: Iterator[str], output: Path | None) -> None:
         with OutputFile(output, EXPORT).open() as file:
             for line in lines:
                 file.write(f"{line}\n".encode(errors="replace"))
+    except BrokenPipeError:
+        raise  # the reader has gone, which is no fault of the option
     except OSError as error:
         raise typer.BadParameter(refusal_of(output, error), param_hint="-o") from None

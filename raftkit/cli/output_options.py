@@ -4,7 +4,6 @@ So a command that would replace a file of the user's is refused before it has ru
 """
 
 import os
-import sys
 from collections.abc import Callable
 from pathlib import Path
 from typing import Annotated
@@ -12,11 +11,11 @@ from typing import Annotated
 import typer
 
 from raftkit.support.output_files import (
-    DESCRIPTORS,
     STANDARD_OUTPUT,
     OutputFile,
     parse_output_path,
     refusal_of,
+    take_standard_output,
 )
 from raftkit.support.output_kinds import JSON_REPORT, JUNIT_REPORT, OutputKind
 
@@ -39,7 +38,8 @@ def output_file(kind: OutputKind) -> Callable[[str], Path]:
         # After `--junit /dev/stdout > report.xml`, that file must have the report alone.
         is_redirected = Path(text) == STANDARD_OUTPUT and STANDARD_OUTPUT.is_file()
         if text == "-" or is_redirected:
-            return _take_standard_output()
+            take_standard_output()
+            return STANDARD_OUTPUT
         path = output_path(text)
         try:
             OutputFile(path, kind).check()
@@ -48,14 +48,6 @@ def output_file(kind: OutputKind) -> Callable[[str], Path]:
         return path
 
     return parse
-
-
-def _take_standard_output() -> Path:
-    """Return a path that leads to standard output, and send what people read to standard error instead."""
-    sys.stdout.flush()
-    output = os.dup(1)
-    os.dup2(2, 1)
-    return DESCRIPTORS / str(output)
 
 
 def refuse_same_file(paths_by_option: dict[str, Path | None]) -> None:

@@ -55,6 +55,8 @@ def timeline(
     page = output or free_path(usual_page, lambda path: may_replace(path, TIMELINE))
     try:
         write_report(trace, result if is_in_run and result.exists() else None, page)
+    except BrokenPipeError:
+        raise  # the reader has gone, which is no fault of the option
     except OSError as error:
         reason = f"{relative_path(str(page))} cannot be written: {error.strerror}"
         if output:

@@ -6,6 +6,7 @@ raftkit replaces only an empty file, or its own earlier output of the same kind.
 
 import errno
 import os
+import sys
 import tempfile
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
@@ -17,10 +18,17 @@ from raftkit.support.files import AtomicFile
 from raftkit.support.output_kinds import JSON_REPORT, JUNIT_REPORT, OutputKind
 from raftkit.support.workflow_commands import escape_commands_in_json
 
-DESCRIPTORS = Path("/dev/fd")
 STANDARD_OUTPUT = Path("/dev/stdout")
 _STANDARD_STREAMS = {STANDARD_OUTPUT: 1, Path("/dev/stderr"): 2}
 _used_streams: set[Path] = set()
+
+
+def take_standard_output() -> None:
+    """Keep ``/dev/stdout`` for outputs alone, and send what people read to standard error instead."""
+    if _STANDARD_STREAMS[STANDARD_OUTPUT] == 1:
+        sys.stdout.flush()
+        _STANDARD_STREAMS[STANDARD_OUTPUT] = os.dup(1)
+        os.dup2(2, 1)
 
 
 def may_replace(path: Path, kind: OutputKind) -> bool:
@@ -128,7 +136,7 @@ class OutputFile(AtomicFile):
 
 
 def _descriptor_named(path: Path) -> int | None:
-    if path.parent in (DESCRIPTORS, Path("/proc/self/fd")) and path.name.isdecimal():
+    if path.parent in (Path("/dev/fd"), Path("/proc/self/fd")) and path.name.isdecimal():
         return int(path.name)
     return _STANDARD_STREAMS.get(path)
 

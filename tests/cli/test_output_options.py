@@ -5,6 +5,7 @@ The options come from the command line's own definitions. Each one that takes a 
 """
 
 import json
+import os
 import re
 import shlex
 import shutil
@@ -226,6 +227,22 @@ def test_a_log_behind_standard_output_keeps_its_lines(folder):
         subprocess.run(words, stdout=log, stderr=subprocess.DEVNULL, check=True)
     first_line, report = Path("log").read_text().split("\n", 1)
     assert (f"{first_line}\n", json.loads(report)["verdict"]) == (MINE, "passed")
+
+
+@pytest.mark.slow
+def test_an_export_for_shiviz_is_replaced_too(folder):
+    for _ in range(2):
+        assert run(["export", FAILURE, "--shiviz", "-o", "log.txt"]) == 0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("command", ["timeline", "export"])
+def test_a_closed_pipe_is_an_interruption(folder, command):
+    reader, writer = os.pipe()
+    os.close(reader)
+    with open(writer) as output:
+        words = [sys.executable, "-m", "raftkit", *words_of(command, "-o", "-")]
+        assert subprocess.run(words, stdout=output).returncode == 2
 
 
 @pytest.mark.slow

@@ -7,11 +7,13 @@ only a part, such as the password in a URL. A part that the project's code or Pr
 import io
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
+from urllib.parse import unquote
 
 from dotenv.parser import parse_stream
 
-from raftkit.commands.new_app_adapter._procfile import PROCFILE
+from raftkit.commands.new_app_adapter._procfile import PROCFILE, ProcessLine
 from raftkit.contract import APP_ADAPTER_FILE, WATCHING_ADAPTER_FILE, app_files, read_dotenv, walk
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError
@@ -45,7 +47,7 @@ class EnvValues:
         self._public_text = "\n".join([*_LOCAL_HOSTS, *code])
         self._names_by_secret: dict[str, str] = {}
         for name, value in [*_variables_of_env_files(project), *self._dotenv.items()]:
-            for part in _SEPARATORS.split(value):
+            for part in _parts_of(value):
                 if len(part) >= SHORTEST_PART and part not in self._public_text:
                     self._names_by_secret.setdefault(part, name)
             if len(value) >= SHORTEST_VALUE and value not in _LOCAL_HOSTS:
@@ -82,6 +84,21 @@ class EnvValues:
         """Whether a word comes from an env file, and not from the project's code."""
         return word in self._names_by_secret and word not in self._public_text
 
+    def with_references(self, line: ProcessLine) -> ProcessLine:
+        """Return a drafted line with ``${NAME}`` for each value of ``.env`` that its example command has."""
+        names_by_value = {
+            value: name
+            for name, value in self._dotenv.items()
+            if self.is_secret(value) and len(value) >= SHORTEST_PART
+        }
+        references = {value: f"${{{name}}}" for value, name in names_by_value.items()}
+        program, *arguments = line.argv
+        argv = (program, *(references.get(word, word) for word in arguments))
+        env = tuple((name, references.get(value, value)) for name, value in line.env)
+        if (argv, env) == (line.argv, line.env):
+            return line
+        return replace(line, argv=argv, env=env, variables=tuple(names_by_value.values()))
+
     def host_expression(self, host: str) -> str | None:
         """Return an expression with which an adapter reads a host from ``.env``; None if it is not only there."""
         if host in self._public_text.lower():
@@ -95,17 +112,30 @@ class EnvValues:
         return None
 
 
+def _parts_of(value: str) -> Iterator[str]:
+    """Yield the pieces into which an app may take a value apart, as it does with a URL."""
+    for part in _SEPARATORS.split(value):
+        yield part
+        yield unquote(part)
+        yield from part.split("/")
+
+
 def _whole_pattern(secret: str) -> str:
     if len(secret) >= SHORTEST_PART:
         return re.escape(secret)
     return rf"(?<!\w){re.escape(secret)}(?!\w|\.\w)"  # NAME=node must not garble "node.py"
 
 
+def _env_files_in(folder: Path) -> Iterator[Path]:
+    for file in folder.glob("*env*"):  # walk() leaves out hidden files and folders
+        if file.suffix != ".py" and _ENV_FILE.fullmatch(file.name):
+            yield file
+    yield from folder.glob(".envs/**/*")
+
+
 def _variables_of_env_files(project: Path) -> Iterator[tuple[str, str]]:
     for folder, _ in walk(project):
-        for file in sorted(folder.glob("*env*")):  # walk() leaves out hidden files
-            if file.suffix == ".py" or not _ENV_FILE.fullmatch(file.name):
-                continue
+        for file in sorted(_env_files_in(folder)):
             for binding in parse_stream(io.StringIO(read_text(file))):
                 if binding.key and binding.value:
                     yield binding.key, binding.value

@@ -44,7 +44,7 @@ from raftkit.support.text import sanitize_line
 from raftkit.worlds.missing_modules import find_own_module
 
 MOST_MAINS = 10
-_COMPOSE_FILE = re.compile(r"(?:\w+-)?compose(?:[._-].*)?\.ya?ml")
+_COMPOSE_FILE = re.compile(r".*compose(?![a-z]).*\.ya?ml")
 """Matches Compose's four default names, and variants such as ``docker-compose.dev.yml``."""
 _PROCFILE_EXAMPLE = """\
 n1: ID=1 python node.py --peers n2:5000,n3:5000
@@ -118,7 +118,7 @@ def read_project(project: Path) -> AppProject | None:
     else:
         assert main is not None
         program = commands[0].program if commands else _program(main.relative_to(project), texts[main])
-        makers = _draft_makers(commands, program, sources)
+        makers = _draft_makers(commands, program, sources, env_values)
     protos = "\n".join(map(read_text, app_files(project, (".proto",))))
     submits = submit_candidates("\n".join(sources), protos, transports)
     return AppProject(makers, submits, _missing_modules(project, used, texts), mistake, env_values)
@@ -134,6 +134,8 @@ def _ask_for_procfile(project: Path, compose_file: Path) -> ContractError:
         sanitize_line(f"raftkit does not read {compose_file}, and needs a Procfile"),
         advice=f"write {project / PROCFILE}, and run this command again. Each server\n"
         f"needs a line with its host, variables and command, as in\n{_PROCFILE_EXAMPLE}\n"
+        "$PORT grows by 100 per line. If all servers use one port, begin each\n"
+        "command with PORT=5000, or your own number.\n"
         "Leave secrets in .env: each server gets the variables there",
     )
 
@@ -173,20 +175,22 @@ def _main_file(
 
 
 def _draft_makers(
-    commands: list[ShownCommand], program: tuple[str, ...], sources: list[str]
+    commands: list[ShownCommand], program: tuple[str, ...], sources: list[str], env_values: EnvValues
 ) -> list[ProcfileMaker]:
     parameters = _parameters(sources)
 
     def like_the_first(ports: Sequence[int]) -> Procfile:
         second = next(iter(commands[1:]), None)
         lines = (line_like(commands[0], second, server, len(ports)) for server in range(len(ports)))
-        return Procfile(tuple(lines), source="the project's first example command")
+        return Procfile(
+            tuple(map(env_values.with_references, lines)), source="the project's first example command"
+        )
 
     def from_code(spelling: Spelling, ports: Sequence[int]) -> Procfile:
         lines = (line_for(program, parameters, spelling, server, ports) for server in range(len(ports)))
         return Procfile(tuple(lines), source="the options in the code")
 
-    lines = tuple(command.line(server) for server, command in enumerate(commands))
+    lines = tuple(env_values.with_references(command.line(server)) for server, command in enumerate(commands))
     makers: list[ProcfileMaker] = []
     if FEWEST_SERVERS <= len(lines) <= MOST_SERVERS:
         makers.append(_as_it_is(Procfile(lines, source="the project's example commands")))

@@ -5,6 +5,7 @@ import shutil
 from contextlib import ExitStack
 from pathlib import Path
 
+import msgspec
 import pytest
 from grade_fakes import FakePool, graded, hand_in_texts
 
@@ -69,13 +70,15 @@ def test_ctrl_c_between_two_files_is_no_edit(tmp_path, monkeypatch):
     assert write_class_files(tmp_path, {"import.csv": b"third", "index.html": b"third"}) == {}
 
 
-def test_without_checksums_a_table_that_is_newer_than_the_page_is_kept(tmp_path):
-    write_class_files(tmp_path, dict.fromkeys(CLASS_FILES, b"first"))
-    (tmp_path / CHECKSUMS_FILE).unlink()
-    later = (tmp_path / "index.html").stat().st_mtime + 60
-    os.utime(tmp_path / "import.csv", (later, later))
-    kept = write_class_files(tmp_path, dict.fromkeys(CLASS_FILES, b"second"))
-    assert kept == {"import.csv": "import.edited.csv"}
+def test_without_checksums_all_is_kept_that_cannot_be_verified(tmp_path, book):
+    """The tables can be compared with the stored gradebook."""
+    out = tmp_path / "out"
+    (out / CHECKSUMS_FILE).unlink()
+    for name in ("canvas.csv", "index.html"):
+        with (out / name).open("a") as file:
+            file.write("mine")
+    kept = write_class(msgspec.structs.replace(book, students=book.students[:1]), out)
+    assert set(kept) == {"canvas.csv", "index.html", "grades.json"}
 
 
 @pytest.mark.parametrize("name", [*CLASS_FILES, "evidence/ada/submission/raft.py", "solution/journal.jsonl"])

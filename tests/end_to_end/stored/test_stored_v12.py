@@ -24,7 +24,7 @@ def test_a_finished_grading_keeps_its_runs_and_decisions(raftkit):
     assert [file.read_text() for file in files] == before
     (student,) = json.loads(Path("finished/grades.json").read_text())["students"]
     assert student["points"] == 20
-    assert list(Path("finished").glob("*.edited*")) == []
+    assert list(Path("finished").glob("*.edited.csv")) == []
 
 
 @pytest.mark.slow

@@ -15,6 +15,8 @@ LONG = "".join(map(str, range(200)))
     ("hunter2", "KeyError: 'xhunter2'", "KeyError: 'x${KEY}'"),
     ("4711", "wrong PIN 4711, not 47110", "wrong PIN ${KEY}, not 47110"),
     ("db://ann:hunter2@host/x", "wrong password hunter2", "wrong password ${KEY}"),
+    ("db://ann:hunter2/x9@host/x", "invalid port 'hunter2'", "invalid port '${KEY}'"),
+    ("db://ann:hunter%402@host/x", "wrong password hunter@2", "wrong password ${KEY}"),
     ("--password hunter2", "--password: invalid int 'hunter2'", "--password: invalid int '${KEY}'"),
     ("first-line\nsecond-line", "'first-line\\nsecond-line' second-line", "'${KEY}' ${KEY}"),
     (LONG, f"bad {LONG[:20]}…", "bad ${KEY}"),
@@ -30,10 +32,10 @@ def test_a_value_is_hidden_unless_that_would_only_garble_the_text(tmp_path, valu
 
 @pytest.mark.parametrize(("name", "is_env_file"), [
     (".env.local", True), ("prod.env", True), (".envrc", True), (".flaskenv", True), ("src/.env", True),
-    ("env.py", False), ("inventory.txt", False),
+    (".envs/.production", True), ("env.py", False), ("inventory.txt", False),
 ])  # fmt: skip
 def test_the_values_of_each_env_file_are_hidden(tmp_path, name, is_env_file):
-    (tmp_path / "src").mkdir()
+    (tmp_path / name).parent.mkdir(exist_ok=True)
     (tmp_path / name).write_text("KEY=hunter2")
     assert EnvValues(tmp_path).hide("hunter2") == ("${KEY}" if is_env_file else "hunter2")
 
@@ -50,6 +52,18 @@ def test_a_mistake_in_the_procfile_shows_no_value(tmp_path, command, can_draft):
         mistake = raised
     assert "${KEY}" in mistake.message
     assert "hunter2" not in str(mistake)
+
+
+def test_a_draft_copies_no_value_from_a_script(tmp_path):
+    (tmp_path / "node.py").write_text("server.listen()")
+    (tmp_path / ".env").write_text("KEY=hunter-x")
+    (tmp_path / "run.sh").write_text(
+        "".join(f"KEY=hunter-x python node.py {port} --key hunter-x\n" for port in (5000, 5001, 5002))
+    )
+    for maker in read_project(tmp_path).makers[:2]:
+        procfile = maker([5000, 5001, 5002])
+        assert procfile.servers[1].command == 'KEY=${KEY} python node.py 5001 --key "${KEY}"'
+        assert "hunter" not in AdapterDraft(procfile).text
 
 
 def test_no_part_of_the_error_of_a_trial_shows_a_value(tmp_path, capsys):

@@ -120,6 +120,7 @@ def test_a_foreign_procfile_is_named_and_left_unchanged(tmp_path):
 @pytest.mark.parametrize("name", [
     "compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml",
     "compose.override.yml", "docker-compose.dev.yml", "docker/docker-compose.yml",
+    "docker_compose.yml", "raft-docker-compose.yml", "raft.compose.yml", "docker-compose3.yml",
 ])  # fmt: skip
 def test_with_a_compose_file_raftkit_asks_for_a_procfile_and_writes_nothing(tmp_path, capsys, name):
     (tmp_path / "docker").mkdir()

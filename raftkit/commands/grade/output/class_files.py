@@ -8,7 +8,6 @@ import csv
 import hashlib
 import io
 from collections.abc import Mapping
-from contextlib import suppress
 from pathlib import Path
 
 import msgspec
@@ -40,16 +39,20 @@ def write_class_files(folder: Path, contents: Mapping[str, bytes | None]) -> dic
         OSError: The folder cannot be written.
     """
     checksums = _read_checksums(folder)
-    kept_names = {}
+    edited_paths = []
     for name, content in contents.items():
         path = folder / name
         old = path.read_bytes() if path.is_file() else b""
         is_own = not old or old == content or _checksum(old) in checksums.get(name, ())
         if not is_own and not _has_same_cells(path):
-            kept = path.rename(free_path(path.with_stem(f"{path.stem}.edited")))
-            kept_names[name] = kept.name
+            edited_paths.append(path)
             old = b""
         checksums[name] = [_checksum(old), _checksum(content or b"")]
+
+    # Only now, because the tables were compared with the gradebook, which may be among these.
+    kept_names = {}
+    for path in edited_paths:
+        kept_names[path.name] = path.rename(free_path(path.with_stem(f"{path.stem}.edited"))).name
 
     AtomicFile(folder / CHECKSUMS_FILE).write_value(checksums)
     for name, content in contents.items():
@@ -65,20 +68,10 @@ def _checksum(content: bytes) -> str:
 
 
 def _read_checksums(folder: Path) -> Checksums:
-    with suppress(FileNotFoundError, msgspec.DecodeError):
+    try:
         return msgspec.json.decode((folder / CHECKSUMS_FILE).read_bytes(), type=Checksums)
-
-    # A grading from before 2.0.0 has no checksums. Its page was written after its tables, so a later table was edited.
-    page = folder / CLASS_PAGE
-    checksums = {}
-    for name in CLASS_FILES:
-        path = folder / name
-        if not path.is_file():
-            continue
-        is_older_than_page = page.exists() and path.stat().st_mtime_ns <= page.stat().st_mtime_ns
-        if path.suffix != ".csv" or is_older_than_page:
-            checksums[name] = [_checksum(path.read_bytes())]
-    return checksums
+    except (FileNotFoundError, msgspec.DecodeError):
+        return {}  # as in a grading from before 2.0.0: each file that cannot be verified is kept
 
 
 def _has_same_cells(path: Path) -> bool:
