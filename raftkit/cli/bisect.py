@@ -27,6 +27,7 @@ from raftkit.cli.options import (
     refuse_jobs_with,
 )
 from raftkit.cli.output_options import JsonOption, OutputOption
+from raftkit.cli.run_options import require_isolation
 from raftkit.model import USUAL_MODE, DiskModel, OracleSet
 from raftkit.support.option_values import parse_seeds
 from raftkit.support.output_files import remove_reports
@@ -90,6 +91,17 @@ def bisect(
         raise typer.BadParameter("use only one of --seeds and -n", param_hint="--seeds")
     refuse_jobs_with(dask, jobs)
     name_tests_as_asked(new, *names or (), keyword, go_run)
+    mode = replace(
+        USUAL_MODE,
+        isolate=isolate,
+        apart=apart,
+        oracles=oracles,
+        preempt=preempt,
+        race=race,
+        clock_factor=clock_factor,
+        disk=disk,
+    )
+    require_isolation(mode)
     return run_bisect(
         (old, new),
         parse_option("--neighbourhood", parse_run_count, neighbourhood) or 0,
@@ -100,16 +112,7 @@ def bisect(
             jobs=parse_option("--jobs", parse_jobs, jobs),
             dask=dask,
             fits=read_filter(keyword, go_run),
-            mode=replace(
-                USUAL_MODE,
-                isolate=isolate,
-                apart=apart,
-                oracles=oracles,
-                preempt=preempt,
-                race=race,
-                clock_factor=clock_factor,
-                disk=disk,
-            ),
+            mode=mode,
             output=output,
             json=json,
         ),

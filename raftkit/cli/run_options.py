@@ -97,13 +97,19 @@ class CommonOptions:
 
     def complete_mode(self, mode: RunMode) -> RunMode:
         """Add these options to the mode that a command has made of its other options."""
-        if self.isolate:
-            from raftkit.worlds.sandbox import isolation_here
-
-            isolation_here().require()
-        return replace(
+        mode = replace(
             mode, isolate=self.isolate, fail_on_remarks=self.fail_on_remarks, schedule=self.schedule
         )
+        require_isolation(mode)
+        return mode
+
+
+def require_isolation(mode: RunMode) -> None:
+    """Refuse before a session begins if its runs must be isolated, and this machine cannot do that."""
+    if mode.isolate:
+        from raftkit.worlds.sandbox import isolation_here  # slow to import
+
+        isolation_here().require()
 
 
 def with_refusal_as_json(command: Command) -> Command:

@@ -27,7 +27,13 @@ from raftkit.cli.options import (
     whole_number,
 )
 from raftkit.cli.output_options import output_path
-from raftkit.cli.run_options import ClockOptions, CommonOptions, SuiteOptions, with_refusal_as_json
+from raftkit.cli.run_options import (
+    ClockOptions,
+    CommonOptions,
+    SuiteOptions,
+    require_isolation,
+    with_refusal_as_json,
+)
 from raftkit.course.name_filter import NO_LAB_DEMANDS, NameFilter
 from raftkit.model import AIMED_TEST, KV, KV_STORM, SWARM_TEST, Clock, Limits, Profile
 from raftkit.report.screen.color import ColorChoice
@@ -211,6 +217,7 @@ def run_tests(
         from raftkit.commands.test.last_failed import last_failed_options
 
         options = last_failed_options(options)
+        require_isolation(options.mode)
         # Only now is the implementation known, and with it the edition whose names the output uses.
         name_tests_as_asked(options.implementation, *names, keyword, go_run)
     if collect_only:

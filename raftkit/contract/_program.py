@@ -37,8 +37,12 @@ def program_in(folder: Path) -> Path | None:
 
 
 def program_files(program: Path) -> list[Path]:
-    """The program, and what it may load from beside it: files of the same kind."""
-    beside = sorted(program.parent.glob(f"*{program.suffix}")) if program.suffix else []
+    """The program, and what it may load from beside it: files of the same kind.
+
+    A compiled program loads no such files. Beside ``a.out``, they would be logs such as ``nohup.out``.
+    """
+    may_load_files = program.suffix and could_be_program(program)
+    beside = sorted(program.parent.glob(f"*{program.suffix}")) if may_load_files else []
     return [program, *(path for path in beside if path != program and path.is_file())]
 
 

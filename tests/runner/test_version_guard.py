@@ -146,6 +146,37 @@ def test_a_new_file_is_a_change_if_it_is_imported(raft):
         count_saves()
 
 
+@pytest.fixture
+def app(tmp_path):
+    shutil.copytree(impls_dir() / "apps/with_tcp", tmp_path, dirs_exist_ok=True)
+    with (tmp_path / "node.py").open("a") as file:
+        file.write('PEERS_FILE = "peers.json"\n')
+    for name in (".env", "peers.json", "report.json"):
+        (tmp_path / name).write_text("")
+    return implementation("", str(tmp_path / "raftkit_adapter.py"))
+
+
+@pytest.mark.parametrize(("name", "counts"), [(".env", True), ("peers.json", True), ("report.json", False)])
+def test_the_data_that_an_app_reads_belongs_to_its_version(tmp_path, app, name, counts):
+    with VersionGuard(SessionVersion.of([app], {})) as guard:
+        save(tmp_path / name, "QUORUM=4")
+        assert (guard.find_change() is not None) == counts
+    assert app.changed_files == [name] * counts
+
+
+def test_a_stored_record_without_the_data_of_an_app_has_not_changed(app):
+    code = {name: digest for name, digest in app.files.items() if name.endswith(".py")}
+    assert replace(app, files=code, has_app_data=False).changed_files == []
+    assert sorted(replace(app, files=code).changed_files) == [".env", "peers.json"]
+
+
+def test_a_log_beside_a_compiled_program_is_no_part_of_it(tmp_path):
+    (tmp_path / "a.out").write_bytes(b"\x7fELF")
+    (tmp_path / "a.out").chmod(0o755)
+    (tmp_path / "nohup.out").write_text("started")
+    assert list(implementation("", str(tmp_path / "a.out")).files) == ["a.out"]
+
+
 def test_a_suite_keeps_its_text_until_the_session_ends(files):
     suite = files.with_name("mine.yaml")
     with guard_of(files):

@@ -53,10 +53,6 @@ def run_bisect(labels: tuple[str, str], neighbours: int, options: BatchOptions) 
     if not (tests := matching_tests(options.names, options.fits)):
         print_error("no test matches")
         return Exit.NOTHING
-    if options.mode.isolate:
-        from raftkit.worlds.sandbox import isolation_here
-
-        isolation_here().require()
     with interrupt_on_signals(), ExitStack() as stack:
         pool = stack.enter_context(closing(open_pool(SuiteWorker, options.jobs, options.dask, forks=True)))
         progress = begin(*_plan(labels, tests, options, stack), pool.jobs)

@@ -16,7 +16,7 @@ from pathlib import Path
 
 from raftkit.contract import Location, app_files, go_module, locate
 from raftkit.contract.languages import Ability
-from raftkit.course.go.text import source_files
+from raftkit.course.go.text import read_text, source_files
 from raftkit.errors import ContractError
 from raftkit.runner.repeating.python_imports import imported_files, library_folders
 from raftkit.support.paths import impls_dir
@@ -39,6 +39,8 @@ class SourceScope:
 TRUSTED = SourceScope()
 APP_SETTINGS = (".cfg", ".conf", ".ini", ".toml", ".yaml", ".yml", "config.json", "config.txt")
 """How the names of an app's config files usually end. Any other JSON or text may be a report of this very run."""
+APP_DATA = (".env", ".json", ".txt")
+"""Other files with these endings count only if the app's code has their name, as with ``peers.json``."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,6 +78,7 @@ class Implementation:
         go: The version of Go that builds it, as ``go1.22.12``. With another, a seed gives another run.
         settings: Those of Go that choose among its files, as ``{"GOFLAGS": "-tags=debug"}``.
         scope: None in a record of a release up to 1.2.0, whose files are those of :func:`whole_folder`.
+        has_app_data: False in a record of a release up to 1.7.0, which lacks an app's ``.env`` and data files.
     """
 
     named: str
@@ -84,6 +87,7 @@ class Implementation:
     go: str = ""
     settings: dict[str, str] = field(default_factory=dict)
     scope: SourceScope | None = None
+    has_app_data: bool = False
 
     @property
     def digest(self) -> str:
@@ -100,6 +104,8 @@ class Implementation:
             return list(self.files)
         # A file that is no longer imported has not changed for that: the one that imported it has.
         now = replace(source, inputs=[*(source.root / name for name in self.files), *source.inputs]).hashes()
+        if not self.has_app_data and not source.go:
+            now = {name: now[name] for name in now if name in self.files or not name.endswith(APP_DATA)}
         return _differing(self.files, now) + (_differing(self.settings, source.settings) if source.go else [])
 
     @property
@@ -124,7 +130,13 @@ def implementation(named: str, spec: str, scope: SourceScope = TRUSTED) -> Imple
     """Make the record of an implementation as it is now. It has no files if there is none."""
     source = find_source(spec, scope) or SourceOnDisk(Path(), [])
     return Implementation(
-        named=named, spec=spec, files=source.hashes(), go=source.go, settings=source.settings, scope=scope
+        named=named,
+        spec=spec,
+        files=source.hashes(),
+        go=source.go,
+        settings=source.settings,
+        scope=scope,
+        has_app_data=True,
     )
 
 
@@ -179,7 +191,14 @@ def _python_inputs(location: Location, *, isolate: bool) -> list[Path]:
         # Suites lie there too, such as the copy in a failure's folder below `-o results`.
         configs = app_files(location.path.parent, APP_SETTINGS)
         settings += [file for file in configs if not is_suite(read_beginning(file) or "")]
+        settings += _app_data(location.path.parent, files)
     return [*imported_files(files, [*roots, *library_folders()], may_read), *settings]
+
+
+def _app_data(project: Path, code_files: list[Path]) -> list[Path]:
+    code = "\n".join(map(read_text, code_files))
+    named_files = [file for file in app_files(project, APP_DATA) if file.name in code]
+    return [project / ".env", *named_files]  # the adapter gives each server the variables of .env
 
 
 def _go_source(location: Location, scope: SourceScope | None) -> SourceOnDisk:

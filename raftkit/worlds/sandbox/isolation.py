@@ -37,7 +37,9 @@ class Isolation(msgspec.Struct, frozen=True):
     def require(self) -> None:
         """Raise ``NoIsolation``, unless isolation holds."""
         if not self.holds:
-            raise NoIsolation(self.refusal("leave out --isolate, or replay with --no-isolate"))
+            raise NoIsolation(
+                self.refusal("test it anew and leave out --isolate,\n       or use replay --no-isolate")
+            )
 
     def refusal(self, way_out: str) -> str:
         """Return the message of a command that refuses to run, because isolation does not hold."""

@@ -110,8 +110,8 @@ def test_doctor_says_that_isolation_is_missing(folder):
 class TestStoredRuns:
     def test_a_rerun_stays_in_the_sandbox_or_is_refused(self, folder):
         assert run_raftkit("test", *ONE_RUN, "--isolate", cwd=folder).returncode == 1
-        for command in ("replay", "shrink"):
-            assert_refused(run_in_container(folder, command), folder, "--no-isolate")
+        for command in (["replay"], ["shrink"], ["test", "--last-failed"]):
+            assert_refused(run_in_container(folder, *command), folder, "--no-isolate")
         assert run_in_container(folder, "why").returncode == 0  # what is stored can still be read
 
         for command in (
