@@ -146,7 +146,7 @@ def test_a_path_that_looks_like_an_option_is_refused(tmp_path, monkeypatch, caps
     assert list(tmp_path.iterdir()) == []
 
 
-@pytest.mark.slow
+@pytest.mark.sweep(by=["option"])
 @pytest.mark.parametrize(("command", "option"), FILE_OPTIONS)
 def test_an_empty_file_and_then_the_earlier_output_are_replaced(folder, command, option):
     output = folder / "-output"
@@ -159,7 +159,7 @@ def test_an_empty_file_and_then_the_earlier_output_are_replaced(folder, command,
             assert not output.samefile(f"/dev/fd/{earlier.fileno()}")
 
 
-@pytest.mark.slow
+@pytest.mark.sweep(by=["option"])
 @pytest.mark.parametrize(("command", "option"), FOLDER_OPTIONS)
 def test_a_file_of_the_user_survives_under_any_name_that_the_command_writes(folder, command, option):
     """A first session shows which names those are. Files with other names do not keep it from running."""
@@ -209,7 +209,7 @@ def test_a_run_folder_is_refused_whatever_the_test_is_called(folder):
     assert (done.returncode, Path("lab-1/raft.py").read_text()) == (4, MINE)
 
 
-@pytest.mark.slow
+@pytest.mark.sweep(by=["target", "option"])
 @pytest.mark.parametrize("target", ["/dev/null", "/dev/stdout", "-"])
 @pytest.mark.parametrize(("command", "option"), [("test", "--json"), ("test", "--junit"), ("timeline", "-o")])
 def test_a_device_or_a_pipe_takes_an_output(folder, command, option, target):
@@ -254,7 +254,7 @@ def test_an_edited_suite_is_the_users(folder):
     assert (run_raftkit(*words).returncode, Path("small.yaml").read_text()) == (4, edited)
 
 
-@pytest.mark.slow
+@pytest.mark.sweep(by=[lambda command: command.split()[0]])
 @pytest.mark.parametrize(
     ("command", "taken", "chosen"),
     [

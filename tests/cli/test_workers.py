@@ -132,7 +132,7 @@ threading.Thread.start = refuse(threading.Thread.start, no_thread, {0})
 """
 
 
-@pytest.mark.slow
+@pytest.mark.sweep(by=[lambda command: command[0]])
 @pytest.mark.parametrize(("command", "patch"), [
     (TEST, "os.fork = refuse(os.fork, no_fork, False)"),
     (TEST, NO_THREADS.format(False)),

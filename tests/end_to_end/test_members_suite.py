@@ -81,7 +81,7 @@ def run_steps(folder: Path, steps: str, implementation: str = DESIGNS[0]) -> Res
     return run(implementation, "TestIt", folder / "trace.jsonl", suite=folder / "mine.yaml")
 
 
-@pytest.mark.slow
+@pytest.mark.sweep(by=[lambda: "any design"])
 @pytest.mark.parametrize("design", DESIGNS)
 def test_a_sound_design_passes_with_all_oracles(design: str) -> None:
     results = {test: run(design, test) for test in share_of(SUITE, design)}
@@ -89,7 +89,7 @@ def test_a_sound_design_passes_with_all_oracles(design: str) -> None:
     assert ends == dict.fromkeys(results, (Verdict.PASSED, (), ()))
 
 
-@pytest.mark.slow
+@pytest.mark.sweep(by=[lambda: "any design"])
 @pytest.mark.parametrize(
     ("design", "avoided"),
     [
@@ -111,7 +111,7 @@ def test_a_design_that_delays_changes_passes_what_applies_to_it(design: str, avo
     }
 
 
-@pytest.mark.slow
+@pytest.mark.sweep(by=[lambda: "any design"])
 @pytest.mark.parametrize("design", SHARING_STORMS[READS])
 def test_a_sound_design_passes_the_reads_that_it_offers(design: str) -> None:
     results = [run(design, test, suite=READS) for test in share_of(READS, design)]

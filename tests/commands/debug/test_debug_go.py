@@ -80,6 +80,7 @@ def reported_code(failure: Path) -> dict:
     return json.loads((failure / "result.json").read_text())["failure"]["code"]
 
 
+@pytest.mark.sweep(by=[lambda: "any case"])
 def test_it_stops_at_the_reported_line_server_and_time(failure):
     code = reported_code(failure)
     server, at_ns = code["moment"]["server"], code["moment"]["at_ns"]

@@ -44,6 +44,7 @@ def test_a_timer_that_a_refused_vote_restarts_gets_a_remark(restless_raft):
     assert "a candidate that could not win" in " ".join(done.stdout.split())
 
 
+@pytest.mark.nightly
 def test_with_fail_on_remarks_it_is_a_finding_that_repeats(restless_raft):
     done = run_raftkit(*HUNT, "--fail-on-warnings", "--json", "report.json", cwd=restless_raft, timeout=600)
     report = json.loads((restless_raft / "report.json").read_text())

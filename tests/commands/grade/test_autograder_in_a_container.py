@@ -94,6 +94,7 @@ def hand_in_go(root, old, new, file="raft.go"):
     return package
 
 
+@pytest.mark.sweep(by=[lambda: "any language"])
 @pytest.mark.skipif(not has_level(Level.FILTERED), reason="this machine has no Landlock")
 @pytest.mark.parametrize(("language", "expected"), [("python", [0, 2, 0, 0]), ("go", [0, 2, 10, 0])])
 def test_the_score_is_the_same_with_and_without_landlock(root, language, expected):

@@ -48,6 +48,7 @@ def traces_in(folder: Path) -> list[Path]:
     return sorted(folder.glob("traces/**/*.jsonl"))
 
 
+@pytest.mark.sweep(by=[lambda options: "--isolate" in options])
 @pytest.mark.parametrize(
     ("seed", "options"), [(1, ["--oracles", "all"]), (2, ["--race"]), (3, ["slow.yaml"]), (4, ["--isolate"])]
 )
@@ -80,6 +81,7 @@ def go_labs(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, Path]:
     return plain, edited
 
 
+@pytest.mark.sweep(by=[lambda: "any options"])
 @needs_go
 @pytest.mark.parametrize("options", [[], ["slow.yaml"], ["--race"]])
 def test_in_a_world_of_go(go_labs: tuple[Path, Path], options: list[str]) -> None:
@@ -88,6 +90,7 @@ def test_in_a_world_of_go(go_labs: tuple[Path, Path], options: list[str]) -> Non
     assert_same_traces(*map(traces_in, go_labs))
 
 
+@pytest.mark.sweep(by=[lambda: "any options"])
 @needs_go
 @pytest.mark.parametrize("options", [[], ["--harsh", "--oracles", "lab"], ["--race"]])
 def test_in_the_labs_own_tests(go_labs: tuple[Path, Path], options: list[str]) -> None:

@@ -167,7 +167,7 @@ def advised_arguments(output: str) -> list[str]:
     return shlex.split(command)[1:]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_commands_in_the_notes_show_the_hidden_lines(tmp_path: Path) -> None:
     write_lab(tmp_path, THREE_LINES)
     verbose = run_suite(tmp_path, "-v")

@@ -179,7 +179,7 @@ def test_a_change_stops_the_session_without_a_verdict(tmp_path, command, kind, c
     assert junit_problems(lab) == ["error"]
 
 
-@pytest.mark.sweep(by=["command", "kind"])
+@pytest.mark.sweep(by=["kind"])
 @pytest.mark.parametrize("kind", ["file", "suite"])
 @pytest.mark.parametrize("command", ["test", "test -j 2", "pytest", "stress"])
 def test_a_failure_from_before_the_change_stands_and_can_be_replayed(tmp_path, command, kind):
@@ -209,7 +209,7 @@ def test_resume_needs_the_first_version_and_counts_only_its_runs(tmp_path, kind)
     assert "changed_files" not in lab.report()
 
 
-@pytest.mark.sweep(by=["command", "kind"])
+@pytest.mark.sweep(by=["kind"])
 @pytest.mark.parametrize("kind", ["file", "suite"])
 @pytest.mark.parametrize("command", ["test", "test -j 2", "pytest", "stress -j 2"])
 def test_touching_and_saving_the_same_text_stop_nothing(tmp_path, command, kind):
@@ -262,6 +262,7 @@ def test_a_change_that_is_undone_within_a_run_fails_nothing(tmp_path, command):
     assert code == (Exit.FAULT if "changed_files" in lab.report() else Exit.PASSED)
 
 
+@pytest.mark.sweep(by=[lambda: "any command"])
 @pytest.mark.parametrize("command", ["test", "stress"])
 def test_no_run_counts_if_a_file_is_touched_during_each(tmp_path, command):
     lab = make_script(tmp_path, "touch start.sh")
@@ -287,9 +288,9 @@ def test_the_results_in_the_folder_of_an_app_are_no_change_of_it(tmp_path):
     assert (lab.report()["counts"]["failed"], "changed_files" in lab.report()) == (2, False)
 
 
+@pytest.mark.sweep(by=[lambda: "any change"])
 @needs_go
 @pytest.mark.same_path
-@pytest.mark.sweep(by=["change"])
 @pytest.mark.parametrize("change", ["edit", "save_half", "delete"])
 def test_gotest_finishes_with_the_program_that_it_has_built(tmp_path, change):
     lab = make_lab(tmp_path, "go")
@@ -353,6 +354,7 @@ def test_zoo_stops(tmp_path):
     assert "failed" not in (tmp_path / "out/zoo.jsonl").read_text()
 
 
+@pytest.mark.sweep(by=[lambda: "any change"])
 @pytest.mark.parametrize("change", ["edit", "save_half", "move"])
 def test_grade_stops_at_a_changed_suite_and_resumes_with_the_runs_before(tmp_path, change):
     lab = make_lab(tmp_path, "suite")
@@ -370,6 +372,7 @@ def test_grade_stops_at_a_changed_suite_and_resumes_with_the_runs_before(tmp_pat
     assert (code, book.students[0].points) == (Exit.PASSED, 4), output
 
 
+@pytest.mark.sweep(by=[lambda: "any command"])
 @pytest.mark.parametrize("command", ["test", "test -j 2", "stress"])
 def test_the_whole_folder_may_be_moved(tmp_path, command):
     (tmp_path / "lab").mkdir()

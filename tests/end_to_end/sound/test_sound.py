@@ -45,6 +45,7 @@ def run(variant: Path, suite: Path, test: str) -> Result:
     )
 
 
+@pytest.mark.sweep(by=[lambda variant: frozenset(UNREADABLE.get(variant.stem, ()))])
 @pytest.mark.parametrize("variant", VARIANTS, ids=lambda path: path.stem)
 def test_another_way_to_do_it_alarms_nobody(variant: Path) -> None:
     """In the lab's own tests, with every oracle."""

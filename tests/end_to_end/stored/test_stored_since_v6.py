@@ -114,14 +114,14 @@ def test_the_changes_of_a_field_are_listed(
     assert f"{file}:" in said("why", str(folder_of(lab, name)), "--field", field)
 
 
-@pytest.mark.slow
+@pytest.mark.sweep(by=["release"])
 @pytest.mark.usefixtures("same_go")
 @pytest.mark.parametrize(("release", "name"), SHOWN)
 def test_a_failure_is_repeated(lab: Path, raftkit: Command, name: str) -> None:
     assert "\nREPEATED  the same trace: " in raftkit("replay", str(folder_of(lab, name)))
 
 
-@pytest.mark.slow
+@pytest.mark.sweep(by=[lambda release, arguments: arguments if release == "v12" else release])
 @pytest.mark.usefixtures("same_go")
 @pytest.mark.parametrize(("release", "arguments"), DIGESTS)
 def test_a_seed_gives_the_same_trace_under_its_schedule(

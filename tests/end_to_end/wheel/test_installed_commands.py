@@ -51,7 +51,7 @@ def test_the_packages_of_other_extras_are_absent(folder: Path) -> None:
     assert ("psutil" in installed) is (sys.platform != "linux")
 
 
-@pytest.mark.slow
+@pytest.mark.sweep(by=[lambda command: command.split()[0], lambda command: "{go}" in command])
 @pytest.mark.parametrize(("command", "code", "words"), COMMANDS, ids=[row[0] for row in COMMANDS])
 def test_a_command_works(folder: Path, command: str, code: int, words: str) -> None:
     """``raftkit_lab`` lies beside the package, so its path begins like raftkit's own."""

@@ -99,6 +99,7 @@ def test_go_says_which_files_a_platform_builds(lab: Path, option: str) -> None:
     passes(lab, FIRST, option)
 
 
+@pytest.mark.sweep(by=[lambda: "any option"])
 @pytest.mark.parametrize("option", ["", ISOLATED])
 def test_a_change_of_an_embedded_file_is_built(lab: Path, option: str) -> None:
     embeds = 'import _ "embed"\n//go:embed data/setting.txt\nvar setting string\n'
@@ -176,6 +177,7 @@ def test_the_only_field_beside_an_entrys_term_is_its_command(lab: Path) -> None:
 # -- Which Go
 
 
+@pytest.mark.nightly
 def test_a_run_is_repeated_with_its_own_go_or_says_that_this_is_missing(lab: Path, tmp_path: Path) -> None:
     """The other Go is ours under another number, and notes its builds."""
     real, folder = find_toolchain(), tmp_path / "other"

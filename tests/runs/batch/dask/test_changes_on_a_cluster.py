@@ -11,7 +11,7 @@ from waiting import is_alive, wait_for
 from raftkit.support.exit_codes import Exit
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("name", ["raft.py", "mine.yaml"])
 def test_a_change_stops_the_session(cluster, tmp_path, name):
     shutil.copy(ROOT / "impls/reference/raft.py", tmp_path)

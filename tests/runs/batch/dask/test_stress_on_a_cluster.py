@@ -93,6 +93,7 @@ def is_idle(cluster: LocalDaskCluster) -> bool:
     return not cluster.runner_children() and not cluster.worker_folders()
 
 
+@pytest.mark.nightly
 def test_the_results_are_those_of_one_machine_though_a_worker_dies(cluster: LocalDaskCluster, folder: Path):
     """Journals and evidence, traces byte for byte: where a run was made is not to be seen."""
     what = ["stress", "TestInitialElection2A", "TestManyElections2A", "--seeds", "1..24", "--keep", "all"]
