@@ -159,7 +159,7 @@ def test_an_empty_file_and_then_the_earlier_output_are_replaced(folder, command,
             assert not output.samefile(f"/dev/fd/{earlier.fileno()}")
 
 
-@pytest.mark.sweep(by=["option"])
+@pytest.mark.sweep(by=[lambda option: option.removesuffix("-dir")])  # pytest's --trace-dir is --trace
 @pytest.mark.parametrize(("command", "option"), FOLDER_OPTIONS)
 def test_a_file_of_the_user_survives_under_any_name_that_the_command_writes(folder, command, option):
     """A first session shows which names those are. Files with other names do not keep it from running."""

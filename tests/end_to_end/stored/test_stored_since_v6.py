@@ -1,4 +1,4 @@
-"""What the releases since 1.1.0 left is opened, repeated and continued, and their seeds give the same traces.
+"""What the releases since 1.1.0 left is opened and continued.
 
 The failures of v6 (1.1.0, e9c85381) have the histories of fields, and above Raft the call that has failed. Those of v7
 (1.2.0, 7ac66ea7) need a pause at a slow place, and its ``gotest --harsh`` has inconclusive runs. v8 (1.3.0, c3310c45)
@@ -8,17 +8,14 @@ v10 (1.5.0, 899d7988) adds a finding from the crashes after saves, and a failure
 v11 (1.6.0, cd20ad14) adds runs with ``--condition``, structured log records, and apps with TCP and XML-RPC.
 v12 (1.7.0, 2b5bb052) has the same, and adds what ``test_stored_v12.py`` tests.
 ``whole/`` has what the same commands wrote when they made all their runs, and the digests of runs under the release's
-schedule.
+schedule, for ``repeatability/test_seeds_of_releases.py``.
 """
 
 import json
 from collections.abc import Callable
-from hashlib import sha256
 from pathlib import Path
 
 import pytest
-import yaml
-from stored_copies import STORED
 from test_stored_v5 import entries, folder_of, runs
 
 Command = Callable[..., str]
@@ -75,14 +72,6 @@ SHOWN = {
     ],
 }
 """What the release said about each failure."""
-DIGESTS = {
-    (release, arguments): digests
-    for release in SCHEDULES
-    for arguments, digests in yaml.safe_load(
-        (STORED / release / "lab/whole/digests.yaml").read_text()
-    ).items()
-}
-"""By the release and the arguments of a command, the SHA-256 of each trace."""
 
 
 @pytest.mark.slow
@@ -112,30 +101,6 @@ def test_the_changes_of_a_field_are_listed(
     lab: Path, said: Command, name: str, field: str, file: str
 ) -> None:
     assert f"{file}:" in said("why", str(folder_of(lab, name)), "--field", field)
-
-
-@pytest.mark.sweep(by=["release"])
-@pytest.mark.usefixtures("same_go")
-@pytest.mark.parametrize(("release", "name"), SHOWN)
-def test_a_failure_is_repeated(lab: Path, raftkit: Command, name: str) -> None:
-    assert "\nREPEATED  the same trace: " in raftkit("replay", str(folder_of(lab, name)))
-
-
-@pytest.mark.sweep(by=[lambda release, arguments: arguments if release == "v12" else release])
-@pytest.mark.usefixtures("same_go")
-@pytest.mark.parametrize(("release", "arguments"), DIGESTS)
-def test_a_seed_gives_the_same_trace_under_its_schedule(
-    lab: Path, raftkit: Command, release: str, arguments: str
-) -> None:
-    raftkit(
-        *arguments.split(), "--schedule", str(SCHEDULES[release]), "--keep", "all", "-j", "1", "-o", "traces"
-    )
-    if arguments.startswith("gotest"):  # it makes a trace only when somebody asks for it
-        for folder in lab.glob("traces/Test*"):
-            raftkit("logs", str(folder))
-    traces = lab.glob("traces/*/trace.jsonl")
-    digests = {each.parent.name: sha256(each.read_bytes()).hexdigest() for each in traces}
-    assert digests == DIGESTS[release, arguments]
 
 
 @pytest.mark.slow

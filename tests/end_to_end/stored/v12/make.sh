@@ -3,7 +3,7 @@
 #
 # Only that command makes data. It runs the programs of ../v5/lab, which are not stored a second time, and those
 # of lab/. Timelines and a grading's copies of the submissions are left out, because raftkit makes them
-# from the rest. conftest.py fills in the paths for @LAB@, @SUITES@ and @PACKAGES@.
+# from the rest. stored_labs.py fills in the paths for @LAB@, @SUITES@ and @PACKAGES@.
 set -euo pipefail
 raftkit=$(realpath "$1")
 here=$(cd "$(dirname "$0")" && pwd)

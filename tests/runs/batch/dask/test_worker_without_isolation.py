@@ -20,7 +20,6 @@ def cluster(tmp_path_factory):
     yield from start_cluster(tmp_path_factory.mktemp("dask"), in_container())
 
 
-@pytest.mark.sweep(by=["way_out"])
 @pytest.mark.parametrize(
     ("arguments", "way_out"),
     [
