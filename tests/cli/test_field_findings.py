@@ -114,7 +114,7 @@ if sys.argv[1] == "interrupted":
     checking.SuiteWorker.check = interrupt
 if sys.argv[1] == "saved":
     check = checking.SuiteWorker.check
-    checking.SuiteWorker.check = lambda *arguments: (check(*arguments), save())[0]
+    checking.SuiteWorker.check = lambda *arguments: (save(), check(*arguments))[1]
 main(["test", "--seed", "1", "-j", "1", "--json", "/dev/stderr", *sys.argv[2:]])
 """
 
@@ -142,7 +142,11 @@ def test_a_save_during_the_checks_does_not_pass_for_a_clean_check(tmp_path, opti
     (tmp_path / "raft.py").write_text(WRONG)
     command = [sys.executable, "-c", SHORT_WHOLE_TEST, "saved", *options]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
-    assert (done.returncode, "were not checked further" in done.stdout, "no finding" in done.stdout) == (
+    assert (
+        done.returncode,
+        "was stopped, because raft.py changed" in done.stdout,
+        "no finding" in done.stdout,
+    ) == (
         code,
         True,
         False,

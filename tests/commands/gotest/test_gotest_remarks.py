@@ -6,6 +6,7 @@ from xml.etree import ElementTree as xml
 import pytest
 from packages import gotest, make_package, needs_go, results
 
+from raftkit.report.files.junit import junit_xml
 from raftkit.worlds.go._go_test_remarks import read_vet_complaints
 
 pytestmark = [needs_go, pytest.mark.slow]
@@ -102,8 +103,8 @@ def test_tests_that_the_time_left_out_have_not_passed(lab):
 
 def test_no_earlier_report_outlives_a_compile_error(tmp_path):
     make_package(tmp_path, "func TestOne(t *testing.T) { missing() }")
-    for name in ("r.json", "r.xml"):
-        (tmp_path / name).write_text("passed")
+    (tmp_path / "r.json").write_text('{"schema_version": 1, "raftkit": "1.7.0"}')
+    (tmp_path / "r.xml").write_bytes(junit_xml("gotest", [], properties={"verdict": "passed"}))
     done = gotest(tmp_path, "--json", "r.json", "--junit", "r.xml")
     assert (done.returncode, list(tmp_path.glob("r.*"))) == (4, [])
     assert "undefined: missing" in done.stderr

@@ -84,7 +84,8 @@ def test_the_last_line_and_the_report_count_what_did_not_run(folder, command, co
 @pytest.mark.slow
 @pytest.mark.parametrize("command", ["test", "stress", "chaos", "gotest", "bisect raft.py", "zoo"])
 def test_a_refused_command_leaves_no_earlier_report(folder, command):
-    (folder / "r.json").write_text("passed")
+    second_field = '"is_complete": true' if command == "zoo" else '"raftkit": "1.7.0"'
+    (folder / "r.json").write_text(f'{{"schema_version": 1, {second_field}}}')
     (folder / "link.json").symlink_to("r.json")
     assert run_raftkit(*command.split(), "nonsense", "--json", "link.json").returncode == 4
     assert (folder / "link.json").is_symlink()

@@ -107,7 +107,8 @@ def test_a_failure_is_made_smaller(lab: Path, raftkit: Command) -> None:
     assert "\nwritten   less.yaml\n" in told
     left = (lab / "less.yaml").read_text()
     assert left.startswith("# ElectionSafetyViolated: term 1 has two leaders\n")
-    assert left.endswith("    steps:\n      - check_one_leader\n")
+    steps, _, _ = left.rpartition("\n#")  # the last line has the checksum
+    assert steps.endswith("    steps:\n      - check_one_leader\n")
 
 
 def test_the_script_beside_a_failure_runs_its_command_where_it_ran(lab: Path) -> None:
