@@ -13,7 +13,7 @@ MOST_EXPANDED_CHARACTERS = 1024 * 1024
 """For all values of ``.env`` together. Each line ``A=${A}${A}`` doubles a value."""
 
 
-def read_config_text(file: Path) -> str:
+def read_config_text(file: Path, most_bytes: int = MOST_CONFIG_BYTES) -> str:
     """Return the text of a file such as a Procfile, with ``\\n`` at the end of each line.
 
     Raises:
@@ -23,12 +23,12 @@ def read_config_text(file: Path) -> str:
         if not file.is_file():  # a pipe would never end
             raise ContractError(f"{file} is no file", advice="remove it, or give it another name")
         with file.open("rb") as opened:
-            data = opened.read(MOST_CONFIG_BYTES + 1)
+            data = opened.read(most_bytes + 1)
     except OSError as error:
         raise ContractError(f"{file} cannot be read: {error.strerror}", advice="make it readable") from None
-    if len(data) > MOST_CONFIG_BYTES:
+    if len(data) > most_bytes:
         raise ContractError(
-            f"{file} has more than {MOST_CONFIG_BYTES // 1024} KiB",
+            f"{file} has more than {most_bytes // 1024} KiB",
             advice="keep only what the servers need to start",
         )
     is_utf16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))  # as Windows PowerShell writes

@@ -14,7 +14,14 @@ from urllib.parse import unquote
 from dotenv.parser import parse_stream
 
 from raftkit.commands.new_app_adapter._procfile import PROCFILE, ProcessLine
-from raftkit.contract import APP_ADAPTER_FILE, WATCHING_ADAPTER_FILE, app_files, read_dotenv, walk
+from raftkit.contract import (
+    APP_ADAPTER_FILE,
+    WATCHING_ADAPTER_FILE,
+    app_files,
+    read_config_text,
+    read_dotenv,
+    walk,
+)
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError
 
@@ -24,6 +31,7 @@ SHORTEST_PART = 6
 """A shorter value is hidden only where it is a whole word, and a shorter part of a value is not hidden."""
 CLIPPED_LENGTH = 16
 """An error may have only the beginning of a long value. These many characters of it identify the value."""
+MOST_ENV_FILE_BYTES = 1 << 20
 _HOST = r"[\w.-]+"
 _ENV_FILE = re.compile(r"(?:.*[._-])?env(?:[._-].*)?|\.envrc|\.flaskenv")
 _SEPARATORS = re.compile(r"""[\s,;:=@&?'"${}]+/*""")
@@ -136,6 +144,10 @@ def _env_files_in(folder: Path) -> Iterator[Path]:
 def _variables_of_env_files(project: Path) -> Iterator[tuple[str, str]]:
     for folder, _ in walk(project):
         for file in sorted(_env_files_in(folder)):
-            for binding in parse_stream(io.StringIO(read_text(file))):
+            try:
+                text = read_config_text(file, MOST_ENV_FILE_BYTES)
+            except ContractError:
+                continue  # only the name fits, as with the folder "env" or a long "env.log"
+            for binding in parse_stream(io.StringIO(text)):
                 if binding.key and binding.value:
                     yield binding.key, binding.value

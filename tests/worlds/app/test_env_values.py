@@ -40,6 +40,13 @@ def test_the_values_of_each_env_file_are_hidden(tmp_path, name, is_env_file):
     assert EnvValues(tmp_path).hide("hunter2") == ("${KEY}" if is_env_file else "hunter2")
 
 
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_an_env_file_that_windows_saved_is_hidden_too(tmp_path, encoding):
+    (tmp_path / "env").mkdir()
+    (tmp_path / "prod.env").write_bytes("KEY=hunter2\r\n".encode(encoding))
+    assert EnvValues(tmp_path).hide("hunter2") == "${KEY}"
+
+
 @pytest.mark.parametrize("command", ["$KEY node.py", "python $KEY", "python -$KEY node.py"])
 @pytest.mark.parametrize("can_draft", [True, False])
 def test_a_mistake_in_the_procfile_shows_no_value(tmp_path, command, can_draft):
