@@ -101,25 +101,27 @@ def test_what_is_found_does_not_depend_on_how_many_run_at_a_time(raftkit: Raftki
     """The same file, with one and with three; also from a test and a seed, without a run before."""
     texts = []
     for jobs in ("1", "3"):
-        out = f"{jobs}.yaml"
         done = raftkit(
             *("shrink", "--test", "TestPersist12C", "--impl", "mine.py", "--seed", "1"),
-            *("-j", jobs, "-o", out, "--for", "10m"),
+            *("-j", jobs, "-o", "small.yaml", "--for", "10m"),
         )
         assert done.returncode == 0, done.stderr
-        texts.append(Path(out).read_text().replace(out, "FILE"))
+        texts.append(Path("small.yaml").read_text())
+        Path("small.yaml").unlink()
     assert texts[0] == texts[1]
 
 
 @pytest.mark.nightly
 def test_a_file_that_is_there_stays(raftkit: Raftkit) -> None:
-    """What somebody has kept, and changed, is not written over; only where a name was given."""
+    """What somebody has kept, and changed, is not written over, even where its name was given."""
     Path("TestPersist12C-1.yaml").write_text("mine")
     arguments = ("shrink", "--test", "TestPersist12C", "--impl", "mine.py", "--seed", "1", "--for", "100ms")
     assert "written   TestPersist12C-1.2.yaml\n" in raftkit(*arguments).stdout
     assert Path("TestPersist12C-1.yaml").read_text() == "mine"
-    raftkit(*arguments, "-o", "TestPersist12C-1.yaml")
-    assert load_suite("TestPersist12C-1.yaml").tests[0].id == "TestPersist12C"
+    assert raftkit(*arguments, "-o", "TestPersist12C-1.yaml").returncode == 4
+    assert Path("TestPersist12C-1.yaml").read_text() == "mine"
+    assert raftkit(*arguments, "-o", "TestPersist12C-1.2.yaml").returncode == 0
+    assert load_suite("TestPersist12C-1.2.yaml").tests[0].id == "TestPersist12C"
 
 
 @pytest.mark.nightly
