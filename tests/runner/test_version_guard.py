@@ -150,13 +150,15 @@ def test_a_new_file_is_a_change_if_it_is_imported(raft):
 def app(tmp_path):
     shutil.copytree(impls_dir() / "apps/with_tcp", tmp_path, dirs_exist_ok=True)
     with (tmp_path / "node.py").open("a") as file:
-        file.write('PEERS_FILE = "peers.json"\n')
-    for name in (".env", "peers.json", "report.json"):
+        file.write('PEERS_FILE = "peers.json"\nparse = lambda result: result.json()\n')
+    for name in (".env", "peers.json", "report.json", "result.json", "s.json"):
         (tmp_path / name).write_text("")
     return implementation("", str(tmp_path / "raftkit_adapter.py"))
 
 
-@pytest.mark.parametrize(("name", "counts"), [(".env", True), ("peers.json", True), ("report.json", False)])
+@pytest.mark.parametrize(("name", "counts"), [
+    (".env", True), ("peers.json", True), ("report.json", False), ("result.json", False), ("s.json", False),
+])  # fmt: skip
 def test_the_data_that_an_app_reads_belongs_to_its_version(tmp_path, app, name, counts):
     with VersionGuard(SessionVersion.of([app], {})) as guard:
         save(tmp_path / name, "QUORUM=4")

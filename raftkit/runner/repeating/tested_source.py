@@ -10,6 +10,7 @@ files beside it count.
 
 import hashlib
 import os
+import re
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -197,8 +198,13 @@ def _python_inputs(location: Location, *, isolate: bool) -> list[Path]:
 
 def _app_data(project: Path, code_files: list[Path]) -> list[Path]:
     code = "\n".join(map(read_text, code_files))
-    named_files = [file for file in app_files(project, APP_DATA) if file.name in code]
+    named_files = [file for file in app_files(project, APP_DATA) if _names_file(code, file.name)]
     return [project / ".env", *named_files]  # the adapter gives each server the variables of .env
+
+
+def _names_file(code: str, name: str) -> bool:
+    """Whether code has a file's whole name. The call ``result.json()`` does not name a report ``result.json``."""
+    return name in code and re.search(rf"(?<![\w.-]){re.escape(name)}(?![\w(])", code) is not None
 
 
 def _go_source(location: Location, scope: SourceScope | None) -> SourceOnDisk:
