@@ -13,8 +13,9 @@ RaftkitError
 from collections.abc import Iterable
 from enum import StrEnum
 
-from raftkit.model import MACHINE_FAULT, Failure, Verdict
+from raftkit.model import MACHINE_FAULT, SIMULATOR_VERSION, Failure, Verdict
 from raftkit.model.evidence import Evidence
+from raftkit.model.simulator_version import releases_with
 
 
 class RaftkitError(Exception):
@@ -208,3 +209,18 @@ class NoSuchRun(RaftkitError):
         self.message = message
         self.advice = advice
         super().__init__(f"{message}\n  try: {advice}" if advice else message)
+
+
+def refuse_other_simulator(version: int, setting: str) -> None:
+    """Do nothing if a setting, such as ``--schedule 8``, asks for today's simulator.
+
+    Raises:
+        RaftkitError: It asks for another one.
+    """
+    if version == SIMULATOR_VERSION:
+        return
+    raise RaftkitError(
+        f"{setting} asks for simulator version {version}, but this raftkit has version {SIMULATOR_VERSION}\n"
+        f"  for the same runs: install {releases_with(version)} (see CHANGELOG.md)\n"
+        f"  for new runs:      remove {setting}"
+    )

@@ -10,7 +10,7 @@ import typer
 from msgspec import UNSET
 
 from raftkit.course.name_filter import NameFilter, parse_go_pattern, parse_keywords
-from raftkit.model import LARGEST_CLOCK_FACTOR, SCHEDULE, DiskModel, Limits, OracleSet
+from raftkit.model import LARGEST_CLOCK_FACTOR, DiskModel, Limits, OracleSet
 from raftkit.model.log_levels import LogLevel, parse_log_level
 from raftkit.report.screen.color import ColorChoice, set_color_choice
 from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
@@ -118,7 +118,6 @@ ScheduleOption = Annotated[
     typer.Option(
         metavar="N",
         min=1,
-        max=SCHEDULE,
         hidden=True,
         help=RUN_OPTIONS["--schedule"],
     ),

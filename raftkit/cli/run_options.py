@@ -29,8 +29,8 @@ from raftkit.cli.options import (
     log_level,
 )
 from raftkit.cli.output_options import JsonOption, JunitOption, refuse_same_file
-from raftkit.errors import RaftkitError
-from raftkit.model import SCHEDULE, Clock, DiskModel, OracleSet, RunMode
+from raftkit.errors import RaftkitError, refuse_other_simulator
+from raftkit.model import SIMULATOR_VERSION, Clock, DiskModel, OracleSet, RunMode
 from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
 from raftkit.support.output_files import remove_reports
 
@@ -68,7 +68,7 @@ class CommonOptions:
     jobs: JobsOption = ""
     isolate: IsolateOption = False
     fail_on_remarks: RemarksOption = False
-    schedule: ScheduleOption = SCHEDULE
+    schedule: ScheduleOption = SIMULATOR_VERSION
     test_limit: TestLimitOption = USUAL_LIMITS["--test-limit"]
     cpu_limit: CpuLimitOption = USUAL_LIMITS["--cpu-limit"]
     memory_limit: MemoryLimitOption = USUAL_LIMITS["--memory-limit"]
@@ -97,9 +97,8 @@ class CommonOptions:
 
     def complete_mode(self, mode: RunMode) -> RunMode:
         """Add these options to the mode that a command has made of its other options."""
-        mode = replace(
-            mode, isolate=self.isolate, fail_on_remarks=self.fail_on_remarks, schedule=self.schedule
-        )
+        refuse_other_simulator(self.schedule, f"--schedule={self.schedule}")
+        mode = replace(mode, isolate=self.isolate, fail_on_remarks=self.fail_on_remarks)
         require_isolation(mode)
         return mode
 

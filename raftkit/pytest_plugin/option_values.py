@@ -7,7 +7,15 @@ from typing import TypeVar
 import pytest
 from msgspec import UNSET
 
-from raftkit.model import LARGEST_CLOCK_FACTOR, SCHEDULE, Clock, DiskModel, Limits, OracleSet, RunMode
+from raftkit.errors import refuse_other_simulator
+from raftkit.model import (
+    LARGEST_CLOCK_FACTOR,
+    Clock,
+    DiskModel,
+    Limits,
+    OracleSet,
+    RunMode,
+)
 from raftkit.model.log_levels import LogLevel, parse_log_level
 from raftkit.pytest_plugin.options import given_value
 from raftkit.runs.options import USUAL_LIMITS
@@ -62,6 +70,8 @@ def parse_settings(config: pytest.Config, session_folder: Path) -> Settings:
 
 
 def _mode(config: pytest.Config) -> RunMode:
+    if (version := given_value(config, "--schedule")) is not None:
+        refuse_other_simulator(version, f"--schedule={version}")
     return RunMode(
         isolate=bool(given_value(config, "--isolate")),
         apart=bool(given_value(config, "--apart")),
@@ -70,7 +80,6 @@ def _mode(config: pytest.Config) -> RunMode:
         holds_calls=not given_value(config, "--no-held-calls"),
         race=bool(given_value(config, "--race")),
         clock=Clock(given_value(config, "--clock") or Clock.VIRTUAL),
-        schedule=given_value(config, "--schedule") or SCHEDULE,
         fail_on_remarks=bool(
             given_value(config, "--fail-on-warnings") or given_value(config, "--fail-on-remarks")
         ),

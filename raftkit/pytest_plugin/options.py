@@ -52,7 +52,6 @@ def add_options(parser: pytest.Parser, taken: Collection[str] = ()) -> None:
         Clock,
         DiskModel,
         OracleSet,
-        schedules,
     )
 
     attributes: dict[str, dict[str, Any]] = {
@@ -60,7 +59,7 @@ def add_options(parser: pytest.Parser, taken: Collection[str] = ()) -> None:
         "--clock": {"choices": [clock.value for clock in Clock]},
         "--disk": {"choices": [disk.value for disk in DiskModel]},
         "--clock-factor": {"type": int, "metavar": "N"},
-        "--schedule": {"type": int, "choices": schedules.KNOWN_SCHEDULES},
+        "--schedule": {"type": int, "metavar": "N"},
     }
     for name, metavar in _METAVARS.items():
         attributes[name] = {"metavar": metavar}

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from raftkit.model import SCHEDULE, Failure, Result, schedules
+from raftkit.model import SIMULATOR_VERSION, Failure, Result
 from raftkit.support.run_names import (
     command_from_here,
 )
@@ -88,6 +88,6 @@ def repeat_stored(repeat: str, recipe: Any, started_in: str = "") -> str:
     """Return the command of a stored result, as it repeats that run here and today: it names an earlier schedule."""
     repeat = command_from_here(repeat, started_in)
     mode = recipe.get("mode") if isinstance(recipe, dict) else None
-    schedule = mode.get("schedule", schedules.FIRST_SCHEDULE) if isinstance(mode, dict) else SCHEDULE
-    is_usual = schedule == SCHEDULE or not repeat or "--schedule" in repeat
+    schedule = mode.get("schedule", 1) if isinstance(mode, dict) else SIMULATOR_VERSION
+    is_usual = schedule == SIMULATOR_VERSION or not repeat or "--schedule" in repeat
     return repeat if is_usual else f"{repeat} --schedule={schedule}"

@@ -45,6 +45,6 @@ class SimulatedRun(msgspec.Struct, frozen=True, kw_only=True):
         return self.group.cluster
 
     @property
-    def schedule(self) -> int:
-        """The schedule of the request, unless the suite names its own."""
-        return self.test.schedule_in(self.request.mode.schedule)
+    def has_delays(self) -> bool:
+        """Whether neither the request nor the test turns delays off."""
+        return self.test.has_delays_in(self.request.mode)

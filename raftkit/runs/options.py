@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from msgspec import UNSET
 
-from raftkit.model import SCHEDULE, SECOND, Clock, DiskModel, Limits, OracleSet, RunMode
+from raftkit.model import SECOND, SIMULATOR_VERSION, Clock, DiskModel, Limits, OracleSet, RunMode
 from raftkit.model.log_levels import log_level_text
 from raftkit.support.option_values import duration_text, size_text
 
@@ -41,7 +41,8 @@ RUN_OPTIONS = {
     "--disk": "What a crash does to the files of a Raft that has its own storage. kill: every finished write "
     "survives. power: writes that were not synced can be lost. posix: like power, but with fewer "
     "guarantees; for example, a new file can vanish unless its folder was synced.",
-    "--schedule": "The simulator version. A seed repeats a run only with the same version.",
+    "--schedule": "Refuse to run unless this raftkit has simulator version N. A seed repeats a run only with "
+    "the same version.",
     "--log-level": "Record log messages of this level and above: DEBUG, INFO, WARNING, ERROR, CRITICAL or a "
     "number. As in pytest, this lowers the level of Python's root logger, which is WARNING by "
     "default.",
@@ -96,7 +97,7 @@ def mode_options(mode: RunMode) -> list[str]:
         f"--clock={mode.clock.value}": mode.clock is not Clock.VIRTUAL,
         f"--clock-factor={mode.clock_factor}": mode.clock_factor != 1,
         f"--disk={mode.disk.value}": mode.disk is not DiskModel.KILL,
-        f"--schedule={mode.schedule}": mode.schedule != SCHEDULE,
+        f"--schedule={mode.schedule}": mode.schedule != SIMULATOR_VERSION,
         "--fail-on-warnings": mode.fail_on_remarks,
     }
     options = [name for name, is_chosen in chosen.items() if is_chosen]

@@ -29,7 +29,7 @@ NETWORK_PACKAGES = frozenset({
     "httpx", "itsdangerous", "jinja2", "pydantic", "sniffio", "starlette", "typing_extensions", "typing_inspection",
     "uvicorn", "werkzeug", *_CLIENTS,
 })  # fmt: skip
-"""Packages of gRPC and HTTP, and what they import. From schedule 5 on, all servers share them: a copy of Flask for each
+"""Packages of gRPC and HTTP, and what they import. All servers share them: a copy of Flask for each
 makes a test four times as slow, and one of FastAPI does not load. Where an app uses one, raftkit connects it."""
 
 

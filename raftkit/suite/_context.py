@@ -12,7 +12,7 @@ import msgspec
 from raftkit.cluster.clerks import Clerks
 from raftkit.contract import Edition
 from raftkit.errors import RunFailed, SuiteError
-from raftkit.model import Failure, FailureLocation, Remark, Verdict, schedules
+from raftkit.model import Failure, FailureLocation, Remark, Verdict
 from raftkit.model.evidence import Evidence
 from raftkit.suite._cluster_interface import (
     ClusterProtocol,
@@ -95,7 +95,6 @@ class SuiteRun:
     on_step: Callable[[StepMark], None]
     on_remark: Callable[[Remark], None]
     edition: Edition = field(default_factory=Edition)
-    schedule: int = schedules.SCHEDULE
     background: list[TaskProtocol] = field(default_factory=list)
     wakes_ns: int = 0
     clients: Any = None

@@ -60,8 +60,8 @@ def _cluster(test: Test) -> str:
             parts.append(f"snapshots of up to {test.largest_snapshot:,} bytes")
     if test.deviations is not None:
         parts.append(f"the order of threads is random only for the first {test.deviations} choices")
-    if test.schedule is not None:
-        parts.append(f"simulator version {test.schedule}")
+    if not test.delays:
+        parts.append("no delays")
     if test.source:
         parts.append(test.source)
     return ", ".join(parts)

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any, get_args
 
 from raftkit.errors import SuiteError
-from raftkit.model import NEEDS, SCHEDULE, schedules
+from raftkit.model import NEEDS, SIMULATOR_VERSION
 from raftkit.oracles import FACTS, ORACLES
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import read_plagues
@@ -256,6 +256,7 @@ class _SuiteReader:
                 "`largest_snapshot` needs a service that takes snapshots", advice="add `snapshot_every: 10`"
             )
         values["needs"] = tuple(dict.fromkeys((*values.get("needs", ()), *_needs(steps))))
+        values.setdefault("delays", has_delays_by_default(values.get("schedule"), "deviations" in values))
         test = Test(
             id=key.text,
             part=part,
@@ -447,11 +448,21 @@ def _whole_number(node: YamlNode) -> int:
     return int(node.text)
 
 
+def has_delays_by_default(schedule: int | None, has_deviations: bool) -> bool:
+    """Whether a test without the key ``delays`` has them.
+
+    Simulator version 1 had none. Its shrunk suites have ``deviations``, and name no version.
+    """
+    if schedule is None:
+        return not has_deviations
+    return schedule != 1
+
+
 def read_schedule(node: YamlNode) -> int:
-    """Read the number of a schedule that this version has."""
-    if not isinstance(node, Scalar) or node.quoted or node.text not in map(str, schedules.KNOWN_SCHEDULES):
+    """Read a simulator version: of this release, or of any other."""
+    if not isinstance(node, Scalar) or node.quoted or not re.fullmatch(r"[1-9]\d{0,8}", node.text, re.ASCII):
         raise node.place.error(
-            f"expected a number from 1 to {SCHEDULE} for `schedule`, found {describe(node)}"
+            f"expected a simulator version, such as {SIMULATOR_VERSION}, found {describe(node)}"
         )
     return int(node.text)
 
@@ -473,6 +484,7 @@ _TEST_FIELDS: dict[str, Callable[[YamlNode], Any]] = {
     "handlers": lambda node: word(node, get_args(HandlerPace)),
     "cost": _cost,
     "deviations": _whole_number,
+    "delays": is_true,
     "schedule": read_schedule,
     "slow_places": is_true,
     "must_bite": lambda node: word(node, get_args(Share)),

@@ -6,7 +6,7 @@ from typing import Literal, TypeAlias
 
 from raftkit.cluster import TimeoutOrder
 from raftkit.cluster.raft_group import SNAPSHOT_EVERY
-from raftkit.model import FIRST_SCHEDULE
+from raftkit.model import RunMode
 from raftkit.suite._background_faults import BackgroundFault
 from raftkit.suite._fields import expressions_of
 from raftkit.suite._step import Step, StepTrait, steps_with
@@ -48,7 +48,8 @@ class Test:
         must_bite: Whether a pass needs an effect of each fault, or of any of them.
         deviations: How many choices of each scheduler are the seed's, before it is first in, first out; None for all.
         timeouts: The order in which the servers time out; None when chance decides.
-        schedule: What its seeds are turned into, whatever is usual today; None for what the run says.
+        delays: False if it runs without delays, as :class:`raftkit.model.RunMode` describes that.
+        schedule: The simulator version with which its seeds were found, if it names one. It changes no run.
         slow_places: Whether the seed may make places in the code slow, until ``heal``.
         must_happen: Facts without which a pass proves nothing.
         ruled_out_by: Facts by which a sound design rules out what it is about.
@@ -79,6 +80,7 @@ class Test:
     cost: float = 1.0
     deviations: int | None = None
     timeouts: TimeoutOrder | None = None
+    delays: bool = True
     schedule: int | None = None
     slow_places: bool = False
     background: tuple[BackgroundFault, ...] = ()
@@ -102,18 +104,13 @@ class Test:
         """Whether its service does, at whatever indexes."""
         return self.service != "plain"
 
-    def schedule_in(self, usual: int) -> int:
-        """What its seeds are turned into in a run that has a usual schedule.
-
-        Suites that bound deviations are shrunk ones. Those that name no schedule are as old as the first.
-        """
-        if self.schedule is not None:
-            return self.schedule
-        return usual if self.deviations is None else FIRST_SCHEDULE
+    def has_delays_in(self, mode: RunMode) -> bool:
+        """Whether its runs in this mode have delays. Either of the two can turn them off."""
+        return self.delays and mode.delays
 
     @property
     def may_be_rough(self) -> bool:
-        """Whether the schedule may make its network rough; not if it counts or times messages."""
+        """Whether a run with delays has a rough network; not if it counts or times messages."""
         counts_messages = self.step_names & steps_with(StepTrait.COUNTS_MESSAGES)
         return self.part in ROUGH_PARTS and self.network != "steady" and not counts_messages
 

@@ -1,7 +1,4 @@
-"""The field ``other_sizes`` of a suite: how its tests run on an app that has a fixed number of servers.
-
-Traces name the lines of a suite. This field can stand at the end of a file, where it moves no line of a recorded run.
-"""
+"""The field ``other_sizes`` of a suite: how its tests run on an app that has a fixed number of servers."""
 
 from collections.abc import Callable
 from dataclasses import replace

@@ -5,7 +5,7 @@ from typing import cast
 
 from raftkit.cluster.clerks import Clerks
 from raftkit.contract import Edition
-from raftkit.model import FIRST_SCHEDULE, Remark
+from raftkit.model import Remark
 from raftkit.suite._cluster_interface import (
     ClusterProtocol,
     FaultInjectorProtocol,
@@ -28,7 +28,6 @@ def run_steps(
     on_step: Callable[[StepMark], None],
     on_remark: Callable[[Remark], None] = lambda _: None,
     edition: Edition | None = None,
-    schedule: int = FIRST_SCHEDULE,
 ) -> None:
     """Run a test's steps, one after the other, in the task that calls.
 
@@ -58,7 +57,6 @@ def run_steps(
         on_step,
         on_remark,
         edition or Edition(),
-        schedule,
         clerks=clerks,
     )
     context = Context(run, {})

@@ -7,7 +7,7 @@ The schema knows shapes and words; whether a variable exists and an expression m
 import json
 from typing import Any, get_args
 
-from raftkit.model import NEEDS, SCHEDULE, TIMEOUT_LENGTHS
+from raftkit.model import NEEDS, TIMEOUT_LENGTHS
 from raftkit.oracles import FACTS, ORACLES, describe_oracle, explain_fact
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import AT, PAUSE
@@ -235,10 +235,16 @@ def _test() -> Schema:
                 "get lower random numbers. `first` and `later` set single timeouts to their shortest, middle or "
                 "longest length. Default: random.",
             ),
+            "delays": _described(
+                {"type": "boolean"},
+                "With `false`, code takes no time, all clocks agree, no pause is injected, and only the test's "
+                "own faults delay or duplicate a message. Default: `true`; but `false` with `schedule: 1`, and "
+                "in a test that has `deviations` and no `schedule`.",
+            ),
             "schedule": _described(
-                {"type": "integer", "minimum": 1, "maximum": SCHEDULE},
-                "The simulator version. In version 1, code takes no time. Default: the option --schedule, or 1 "
-                "in a test with `deviations`.",
+                {"type": "integer", "minimum": 1},
+                "The simulator version with which the test's seeds were found. `shrink` writes it. With another "
+                "version, the test runs all the same, and raftkit notes that its seeds give other runs.",
             ),
             "slow_places": _described(
                 {"type": "boolean"},

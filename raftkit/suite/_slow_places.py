@@ -1,7 +1,4 @@
-"""The field ``slow_places`` of a whole suite, which stands for that field in its tests.
-
-Traces name the lines of a suite. This one can stand at the end of a file, where it moves no line of a recorded run.
-"""
+"""The field ``slow_places`` of a whole suite, which stands for that field in its tests."""
 
 from raftkit.suite._booleans import is_true
 from raftkit.suite._field_types import words

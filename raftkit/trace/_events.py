@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from raftkit.model import Configuration, OptionalParts, schedules
+from raftkit.model import Configuration, OptionalParts
 
 
 class Event(msgspec.Struct, frozen=True, tag_field="event", gc=False):
@@ -34,7 +34,7 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     network: str
     service: str
     deviations: int | None = None
-    schedule: int = schedules.FIRST_SCHEDULE
+    schedule: int = 1
     clerks: int = 0
     data_model: str = ""
     max_raft_state: int = -1

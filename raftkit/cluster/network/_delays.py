@@ -7,9 +7,6 @@ network a message is late by no more than the lab's unreliable one may hold it b
 messages are later, and some replies come after whole terms.
 
 Which messages the weather meets follows from a stream of its own: with the same seed, everything else stays as it is.
-
-These numbers belong to what a seed means: to change one, add a row to ``model/schedules.py``, and keep the old
-number for runs of an older schedule.
 """
 
 from dataclasses import replace

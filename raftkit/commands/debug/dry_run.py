@@ -67,7 +67,7 @@ def dry_run_of_suite(replay: ReplayPlan, plan: ProbePlan, stored: Path, scratch:
     """Run a test of raftkit's, whose failure is in the folder ``stored``."""
     test = find_test(replay.request)
     location = replay.request.fitted(has_clerks=test.clerks > 0).location
-    built, sites = build_probed(location, replay.request.mode.schedule)
+    built, sites = build_probed(location)
     program = Path(shutil.copy(built, scratch / "lab"))
     plan = replace(plan, first_clerk=test.servers, clock_factor=replay.request.mode.clock_factor)
     plan.write(program, sites)
@@ -103,7 +103,7 @@ def dry_run_of_gotest(
     built, sites = _build_tests(replay, package, scratch)
     path = built.path
     save_lab_files(path, built.files)
-    program = GoTestProgram(built, Clock.VIRTUAL, _limits(replay)).under(replay.request.mode.harshness(seed))
+    program = GoTestProgram(built, Clock.VIRTUAL, _limits(replay)).under(replay.request.mode.harshness)
     if titles := _group_titles(stored / TRACE_FILE):
         plan.write(path, sites)
         (tapped := scratch / "tapped").mkdir()

@@ -159,6 +159,7 @@ def _suite(servers: int, timeouts: Tree, steps: list[Tree], service: str = "plai
         "network": "steady",
         **({} if service == "plain" else {"service": service}),
         "deviations": "0",
+        "delays": "false",
         "timeouts": timeouts,
         "steps": steps,
     }

@@ -16,7 +16,7 @@ from raftkit.contract import locate, title_of, with_tested_subclass
 from raftkit.contract.languages import Ability
 from raftkit.errors import ContractError, RaftkitError
 from raftkit.explain.server_names import short_headline
-from raftkit.model import FIRST_SCHEDULE, Limits, Result, RunMode
+from raftkit.model import Limits, Result
 from raftkit.report.failure.short_failure import short_report
 from raftkit.report.reported_result import A_WHILE, ReportedResult, next_line, repeat_command
 from raftkit.report.screen.terminal import Screen, open_screen
@@ -77,10 +77,7 @@ def run_explore(options: ExploreOptions) -> int:
         )
     path = options.output or free_path(Path("explored.yaml"), lambda path: may_replace(path, SUITE))
     check_suite_path(path)
-    mode = RunMode(schedule=FIRST_SCHEDULE)  # the search chooses every fault, so no seed may add delays
-    request = RunRequest(
-        suite="", test="", implementation=location.spec, seed=SEED, limits=Limits(), mode=mode
-    )
+    request = RunRequest(suite="", test="", implementation=location.spec, seed=SEED, limits=Limits())
     screen = open_screen()
     with interrupt_on_signals(), ExitStack() as stack:
         tested = implementation(named, location.spec)

@@ -1,11 +1,10 @@
 """Which tests can be explored: those that have no faults or random choices of their own."""
 
-from pathlib import Path
+from dataclasses import replace
 
 from raftkit.commands.explore.bounds import KINDS, MOST_SERVERS, PART, PARTS, TestSteps
 from raftkit.commands.shrink.suite_tree import STEP_LISTS, Tree, isolate_test, the_test
 from raftkit.errors import RaftkitError
-from raftkit.model import FIRST_SCHEDULE
 from raftkit.runs.batch.plan.subjects import only_for_rafts
 from raftkit.suite import StepTrait, Test, find_tests, steps_with, suites_dir
 
@@ -73,7 +72,7 @@ def _unsuitable(test: Test) -> str:
 
 
 def _suite_of(test: Test) -> dict[str, Tree]:
-    suite = isolate_test(Path(test.suite), test.id, FIRST_SCHEDULE)
+    suite = isolate_test(replace(test, delays=False))  # the search chooses every fault
     body: Tree = {name: value for name, value in the_test(suite).items() if name not in _EXPECTATIONS}
     shared = {"shared": _without_checks(suite["shared"])} if "shared" in suite else {}
     return {"part": PART, **shared, "tests": {test.id: _without_checks(body)}}

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from raftkit.course.names import own_part
-from raftkit.model import SCHEDULE, Clock, RunMode
+from raftkit.model import Clock, RunMode
 from raftkit.report.reported_result import next_line
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.labs import is_service, names_a_lab
@@ -38,7 +38,7 @@ def next_step(options: BatchOptions, package: Package, spec: BatchSpec) -> str:
         if races:
             return races[0]
     if not mode.harsh:
-        harsh = replace(mode, harsh=True, race=False, calm=False, clock=Clock.VIRTUAL, schedule=SCHEDULE)
+        harsh = replace(mode, harsh=True, race=False, calm=False, clock=Clock.VIRTUAL)
         return again("inject pauses", harsh, MANY_RUNS)
     # Who has chosen some tests may not have written the other parts yet.
     parts = list(dict.fromkeys(test.part for test in spec.tests)) if chosen else []

@@ -37,7 +37,6 @@ from raftkit.model import (
     NotJudged,
     Result,
     Verdict,
-    schedules,
 )
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner.explaining.failure_signature import FailureSignature
@@ -460,7 +459,7 @@ class Gradebook(msgspec.Struct, frozen=True, kw_only=True):
     raftkit: str
     python: str
     warnings: tuple[str, ...] = ()
-    schedule: int = schedules.FIRST_SCHEDULE
+    schedule: int = 1
     checks: int = 1
     system: str = ""
     audit: AuditSummary | None = None

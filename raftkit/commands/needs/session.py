@@ -173,9 +173,7 @@ def _storm_of(saved: SavedRun) -> _Storm | None:
 def _search(storm: _Storm, search: _OpenSearch, jobs: int | None, events: int, *, is_last_try: bool) -> int:
     """Store what the search has found, and return the events that it has used."""
     request = storm.plan.request
-    tree = isolate_test(
-        Path(request.suite), request.test, request.mode.schedule, request.seed, storm.test.servers
-    )
+    tree = isolate_test(storm.test, request.seed)
     ends_at = time.monotonic() + max(events, USUAL_EVENTS) * SECONDS_AN_EVENT
     with (
         closing(TreeRunner(min(jobs or cores(), MOST_JOBS), lambda: time.monotonic() > ends_at)) as runner,

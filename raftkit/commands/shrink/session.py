@@ -165,9 +165,7 @@ def run_shrink(options: ShrinkOptions) -> int:
         request = target.request
         tested = implementation(target.named, request.implementation, scope_for(request.mode))
         guard = stack.enter_context(VersionGuard(SessionVersion.of([tested], {})))
-        tree = isolate_test(
-            Path(request.suite), request.test, request.mode.schedule, request.seed, find_test(request).servers
-        )
+        tree = isolate_test(find_test(request), request.seed)
         shrinking = Shrinking(
             target,
             tree,

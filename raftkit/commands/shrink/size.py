@@ -8,7 +8,6 @@ from raftkit.commands.shrink.search import Candidate
 from raftkit.commands.shrink.suite_tree import Quoted, Tree, at, nodes, test_path, the_test
 from raftkit.errors import SuiteError
 from raftkit.model import MS, SECOND
-from raftkit.suite import FIRST_SCHEDULE
 from raftkit.suite.expressions import Duration, Range, Value, fold, parse
 from raftkit.suite.yaml_document import BOOLEANS, SourceLocation
 from raftkit.support.text import pluralize
@@ -40,9 +39,9 @@ def deviations_of(tree: Tree) -> int:
     return int(str(the_test(tree).get("deviations", UNBOUND)))
 
 
-def schedule_of(tree: Tree) -> int:
-    """The test's schedule, which decides how a seed becomes a run."""
-    return int(str(the_test(tree).get("schedule", FIRST_SCHEDULE)))
+def has_delays(tree: Tree) -> bool:
+    """Whether the test runs with delays. ``isolate_test`` has written the key if it does not."""
+    return "delays" not in the_test(tree)
 
 
 def faults_of(tree: Tree) -> int:
@@ -106,14 +105,14 @@ def size(tree: Tree) -> tuple[int, ...]:
     """Measure a suite of one test. Of two suites, the one with the smaller tuple is simpler.
 
     The measures are faults and steps, servers, network and service, nodes and ranges, times, counts,
-    schedule, and deviations. Each candidate must be simpler than the last, so that shrinking ends.
+    delays, and deviations. Each candidate must be simpler than the last, so that shrinking ends.
     """
     servers, body = servers_of(tree), at(tree, test_path(tree))
     network_and_service = NETWORKS.index(word_of(tree, "network")) + SERVICES.index(word_of(tree, "service"))
     shared = at(tree, ("shared",)) if isinstance(tree, dict) and "shared" in tree else ""
     written, drawn, times_ns, counts = 0, 0, 0, 0
     for path, node in [*nodes(body), *nodes(shared)]:
-        written += path[:1] not in (("network",), ("deviations",), ("schedule",))
+        written += path[:1] not in (("network",), ("deviations",), ("schedule",), ("delays",))
         if not isinstance(node, str):
             continue
         value = constant(node, servers)
@@ -128,7 +127,7 @@ def size(tree: Tree) -> tuple[int, ...]:
         written + drawn,
         times_ns,
         counts,
-        schedule_of(tree),
+        has_delays(tree),
         deviations_of(tree),
     )
 

@@ -40,7 +40,7 @@ tests:
       - connect: third + 1
       - sleep: 5s
 
-  # From schedule 3 on, these steps follow those above. An enum may have a value for each reason to refuse.
+  # These steps follow those above. An enum may have a value for each reason to refuse.
   TestConflicts:
     title: refusals because of a conflicting entry, and because of an old term
     servers: 3

@@ -86,7 +86,7 @@ class GoTestWorker:
             yield SeedRuns(
                 mode=mode,
                 purpose=purpose,
-                program=self.program.under(mode.harshness(seed)),
+                program=self.program.under(mode.harshness),
                 run_program=run_program,
                 checker=self.checker(task.mode),
             )

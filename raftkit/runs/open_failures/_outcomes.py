@@ -14,7 +14,7 @@ from dataclasses import astuple, replace
 
 import msgspec
 
-from raftkit.model import SCHEDULE, OracleSet, RunMode, Verdict
+from raftkit.model import SIMULATOR_VERSION, OracleSet, RunMode, Verdict
 from raftkit.runs.open_failures._entries import FailedRuns, Run
 from raftkit.runs.options import mode_options
 
@@ -146,10 +146,12 @@ def _has_options_of(entry: FailedRuns, command: FailedRuns) -> bool:
         now.oracles not in (before.oracles, OracleSet.ALL)
         or (now.calm and not before.calm)
         or (before.holds_calls and not now.holds_calls)
-        or now.schedule not in (before.schedule, SCHEDULE)
+        or now.schedule not in (before.schedule, SIMULATOR_VERSION)
     )
     # After an edit, a pass counts without the log level, which the user has mostly added only to see more.
-    needed = mode_options(replace(before, schedule=SCHEDULE, holds_calls=True, log_level=msgspec.UNSET))
+    needed = mode_options(
+        replace(before, schedule=SIMULATOR_VERSION, holds_calls=True, log_level=msgspec.UNSET)
+    )
     return not is_milder and set(needed) <= set(mode_options(now))
 
 

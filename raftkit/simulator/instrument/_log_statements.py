@@ -1,4 +1,4 @@
-"""Marks the code that only logs. A module is compiled alike for all schedules, and the builtins give these a meaning::
+"""Marks the code that only logs. The builtins give these a meaning::
 
     lock = threading.Lock()          lock = LOG_LOCK(threading.Lock)
     print(self.last_index())         with LOGGING: print(self.last_index())

@@ -1,4 +1,4 @@
-"""A server's logging, from schedule 8 on: it changes no run, and its records stay records.
+"""A server's logging: it changes no run, and its records stay records.
 
 ``_packages`` recognises the packages that log or print, and ``_libraries`` loads them for one server. ``_records`` and
 ``_loguru`` take what they emit, ``_levels`` applies ``--log-level``, ``_locks`` has the locks of loggers, and

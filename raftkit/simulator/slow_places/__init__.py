@@ -5,7 +5,7 @@
 A place is a lock, an unlock, an operation on a queue, condition or event, or the start of a thread, also within a
 call of the tester. With asyncio, it is an ``await`` that suspends. In some runs, a thread's call of a peer is one, too.
 
-``_choice`` has a twin for Go in ``raftkit/worlds/go/source/slow/``, and a change to either needs a new schedule.
+``_choice`` has a twin for Go in ``raftkit/worlds/go/source/slow/``.
 ``raftkit/runner/setup/slow_runs.py`` and ``raftkit/runner/gotest/deciding_run.py`` say which failures slowness excuses.
 """
 

@@ -54,7 +54,7 @@ class IsolatedGoProcess(LockedProcess, SupervisedChild):
         limits: Limits,
         make_watchdog: MakeWatchdog,
         *,
-        schedule: int,
+        delays: bool,
         is_instrumented: bool,
         hidden: tuple[str, ...],
         processes: int = 1,
@@ -66,7 +66,11 @@ class IsolatedGoProcess(LockedProcess, SupervisedChild):
         self.last_records = b""
         self._folder = os.path.realpath(tempfile.mkdtemp(prefix="raftkit-go-"))
         working = str(make_working_folder(Path(self._folder), files))
-        arguments = [str(root), *pause_arguments(seed, schedule), *(["records=3"] if is_instrumented else [])]
+        arguments = [
+            str(root),
+            *pause_arguments(seed, delays=delays),
+            *(["records=3"] if is_instrumented else []),
+        ]
         settings = runtime_settings(clock, limits, processes) | _time_zone() | {"TMPDIR": working}
         order = SpawnRequest(
             path=str(program.resolve()),

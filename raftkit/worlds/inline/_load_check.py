@@ -21,7 +21,7 @@ from raftkit.contract import (
 from raftkit.contract.languages import Ability
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError, Refusal
-from raftkit.model import SCHEDULE, SECOND, Verdict, seconds
+from raftkit.model import SECOND, Verdict, seconds
 from raftkit.simulator import Refused, Task
 from raftkit.support.processes.own_work import own_work
 from raftkit.worlds.inline._calls import spawn
@@ -90,7 +90,7 @@ class _Trial(InlineWorld):
     """A world in which one server is loaded and never constructed."""
 
     def __init__(self, location: Location, check: Callable[[ModuleType, Location], None]) -> None:
-        super().__init__(location, "check", schedule=SCHEDULE)
+        super().__init__(location, "check")
         self._check = check
         self.error: BaseException | None = None
 

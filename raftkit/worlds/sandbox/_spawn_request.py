@@ -6,7 +6,7 @@ from pathlib import Path
 import msgspec
 
 from raftkit.contract import DataModel, Location, Service
-from raftkit.model import Instrumentation, Limits, schedules
+from raftkit.model import Instrumentation, Limits
 from raftkit.model.log_levels import LogLevel
 
 ADDRESS_FACTOR = 4
@@ -68,7 +68,7 @@ class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
         memory_bytes: Address space that it may add.
         cpu_seconds: Processor time after which the kernel ends it.
         deviations: How many choices of the scheduler are the seed's; None for all.
-        schedule: What the seed is turned into.
+        delays: Whether code takes time, and clocks differ.
         log_level: The value of ``--log-level``.
         tools: Of a program in another language, what it needs beside its folder: its interpreter's place. None for a
             world of Python's.
@@ -86,7 +86,7 @@ class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
     cpu_seconds: int
     instrument: Instrumentation = Instrumentation.BUDGET
     deviations: int | None = None
-    schedule: int = schedules.SCHEDULE
+    delays: bool = True
     log_level: LogLevel = msgspec.UNSET
     tools: list[str] | None = None
     command: Command | None = None
@@ -135,7 +135,7 @@ def spawn_request_for(
     *,
     instrument: Instrumentation = Instrumentation.BUDGET,
     deviations: int | None = None,
-    schedule: int = schedules.SCHEDULE,
+    delays: bool = True,
     log_level: LogLevel = msgspec.UNSET,
 ) -> SpawnRequest:
     """Order a world for an implementation; with an empty seed, only a look at its shape.
@@ -155,7 +155,7 @@ def spawn_request_for(
         cpu_seconds=int(limits.cpu_seconds * 2) + 10,
         instrument=instrument,
         deviations=deviations,
-        schedule=schedule,
+        delays=delays,
         log_level=log_level,
         service=() if service is None else (PythonFile.of(service.code), PythonFile.of(service.raft)),
     )

@@ -13,7 +13,7 @@ from raftkit.commands.grade.execution.run_conditions import RunConditions
 from raftkit.commands.grade.execution.worker import CANNOT_RUN, GradingOutcome, Placement
 from raftkit.commands.grade.gradebook import STARVED
 from raftkit.errors import Refusal
-from raftkit.model import CHECKS, MACHINE_FAULT, MISSING_PARTS, SECOND, NotJudged, Result, Verdict, schedules
+from raftkit.model import CHECKS, MACHINE_FAULT, MISSING_PARTS, SECOND, NotJudged, Result, Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature, failure_signature
 from raftkit.runs.batch.plan.spec import PlannedTest
 from raftkit.runs.batch.record.journal import JOURNAL_FILE, Journal, JournalReader
@@ -77,7 +77,7 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     slow_ns: int = 0
     cpu_seconds: float = 0.0
     tries: int = 1
-    schedule: int = schedules.FIRST_SCHEDULE
+    schedule: int = 1
     checks: int = 1
     terms: RunConditions | None = None
     not_judged: tuple[NotJudged, ...] = ()

@@ -9,7 +9,7 @@ from typing import Any
 
 from raftkit.commands.grade.gradebook import Visibility
 from raftkit.commands.grade.rubric.reader import FIELDS, MOST_POINTS, MOST_SEEDS, PART_FIELDS, TEST_FIELDS
-from raftkit.model import FIRST_SCHEDULE, SCHEDULE
+from raftkit.model import SIMULATOR_VERSION
 
 FILE = Path(__file__).parents[4] / "docs" / "rubric.schema.json"
 Schema = dict[str, Any]
@@ -55,8 +55,8 @@ _FIELD: dict[str, Schema] = {
     },
     "schedule": {
         "type": "integer",
-        "minimum": FIRST_SCHEDULE,
-        "maximum": SCHEDULE,
+        "minimum": 1,
+        "maximum": SIMULATOR_VERSION,
         "description": "The simulator version. Set it to get the same runs after you upgrade raftkit. Default: "
         "the newest version; --resume keeps the version with which grading began.",
     },

@@ -26,7 +26,7 @@ CUTS: dict[str, Cut] = {
     "fields": _remove.fields,
     "ranges": _reduce.ranges,
     "times": _reduce.times,
-    "pauses": _reduce.schedule,
+    "pauses": _reduce.delays,
     "deviations": _reduce.deviations,
 }
 """The cuts, named after what they reduce."""

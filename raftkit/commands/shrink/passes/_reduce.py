@@ -12,19 +12,18 @@ from raftkit.commands.shrink.size import (
     constant,
     deviations_of,
     duration_text,
+    has_delays,
     highest,
-    schedule_of,
     servers_of,
     word_of,
 )
 from raftkit.commands.shrink.suite_tree import Tree, TreePath, nodes, put, test_path, the_test, without
 from raftkit.model import MS
-from raftkit.suite import FIRST_SCHEDULE
 from raftkit.suite.expressions import Duration, Range
 
 ALLOWED = ("index", "expect", "that", "within", "at_least", "at_most", "bytes_below")
 """Fields that state what a test expects; no cut changes them."""
-FIRST = ("title", "source", "servers", "network", "service", "deviations", "schedule")
+FIRST = ("title", "source", "servers", "network", "service", "deviations", "delays", "schedule")
 """The fields of a test that are written before its steps, in this order."""
 FIRST_BOUNDS = (0, 1, 3, 10, 30, 100, 300, 1_000, 3_000, 10_000, 30_000)
 """The bounds on deviations to try for a test that has no bound."""
@@ -84,10 +83,10 @@ def deviations(failing: Candidate) -> Iterator[Tree]:
         yield _with(failing.tree, "deviations", str(fewer))
 
 
-def schedule(failing: Candidate) -> Iterator[Tree]:
-    """Switch to the first schedule, in which computing takes no time."""
-    if schedule_of(failing.tree) != FIRST_SCHEDULE:
-        yield _with(failing.tree, "schedule", str(FIRST_SCHEDULE))
+def delays(failing: Candidate) -> Iterator[Tree]:
+    """Turn the delays off, so that computing takes no time."""
+    if has_delays(failing.tree):
+        yield _with(failing.tree, "delays", "false")
 
 
 def _shorter(tree: Tree) -> Iterator[tuple[TreePath, Tree]]:

@@ -35,7 +35,7 @@ def crash_mode(hunt: RunMode, test: str) -> RunMode:
     """Return their mode. A hunt's other options are meant for the lab's own tests."""
     # That scenario ends with a remark, and not with a failure.
     fail_on_remarks = hunt.fail_on_remarks and test == REFUSED_VOTES
-    return RunMode(isolate=hunt.isolate, schedule=hunt.schedule, fail_on_remarks=fail_on_remarks)
+    return RunMode(isolate=hunt.isolate, fail_on_remarks=fail_on_remarks)
 
 
 def crash_limits(hunt: Limits) -> Limits:

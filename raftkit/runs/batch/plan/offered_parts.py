@@ -8,7 +8,7 @@ from tempfile import TemporaryDirectory
 from raftkit.contract import locate
 from raftkit.contract.languages import Ability
 from raftkit.errors import ContractError
-from raftkit.model import DISK, FIRST_SCHEDULE, MEMBERS, READS, DiskModel, OptionalParts, RunMode
+from raftkit.model import DISK, MEMBERS, READS, DiskModel, OptionalParts, RunMode
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.child.watchdog import CHECK_LIMITS
@@ -80,7 +80,7 @@ def _ask_a_server(spec: str, mode: RunMode) -> OptionalParts:
             implementation=spec,
             seed=0,
             limits=CHECK_LIMITS,
-            mode=RunMode(isolate=mode.isolate, schedule=FIRST_SCHEDULE),
+            mode=RunMode(isolate=mode.isolate, delays=False),
             trace_file=str(trace),
         )
         child.run(request, RunInfo(part="", title="", servers=1))

@@ -1,4 +1,4 @@
-// What runs of `go test` have, and seeds of schedule 3 lack.
+// What a real machine adds to runs of `go test`.
 
 package raftkit_timing
 

@@ -48,7 +48,7 @@ func collect() {}
 func (w *world) lastWord() { select {} }
 
 // Code takes the time that it takes.
-func takeTime(string) {}
+func takeTime()       {}
 func beforeHandling() {}
 func beforeSaving()   {}
 

@@ -7,7 +7,6 @@
 package driver
 
 import (
-	"os"
 	"runtime"
 	"sync"
 	"syscall"
@@ -51,9 +50,7 @@ func Run() {
 	runtime.RaftkitOnExit(w.exits)
 	w.watchHabits()
 	runtime.RaftkitOnRace = w.raced
-	if len(os.Args) > 2 {
-		takeTime(os.Args[2])
-	}
+	takeTime()
 	for {
 		frame := receive()
 		if frame == nil {

@@ -14,15 +14,8 @@ import (
 
 const (
 	longestText = 8000
+	longestLine = 16000 // LONGEST_LINE of raftkit/model/log_topics.py
 )
-
-// longestLine is LONGEST_LINE of raftkit/model/log_topics.py, from schedule 8 on.
-func longestLine() int {
-	if logsAreFree() {
-		return 16000
-	}
-	return 2000
-}
 
 func clip(text string) string {
 	text = printable(text)
@@ -64,7 +57,7 @@ func (w *world) print(data []byte) {
 		s.log(line)
 	}
 	printed.begun[s] = parts[len(parts)-1]
-	if len(printed.begun[s]) > longestLine() {
+	if len(printed.begun[s]) > longestLine {
 		s.log(printed.begun[s])
 		printed.begun[s] = ""
 	}
@@ -93,11 +86,11 @@ func finishLines() {
 }
 
 func (s *server) log(line string) {
-	if len(line) > longestLine() {
-		line = line[:longestLine()] + " …"
+	if len(line) > longestLine {
+		line = line[:longestLine] + " …"
 	}
 	printed.last = printable(line)
-	fields := append(s.from(), field{"topic", "print"}, field{"text", printed.last})
+	fields := append(s.from(), field{"topic", "PRNT"}, field{"text", printed.last})
 	if !logsAreFree() {
 		s.emit("LogLine", fields...)
 	} else if !s.cut.Load() {

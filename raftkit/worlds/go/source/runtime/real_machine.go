@@ -1,8 +1,8 @@
-// Beside the runtime's own files, in virtual time: what a real machine adds to a lab's own tests, from schedule 4 on.
+// Beside the runtime's own files, in virtual time: what a real machine adds to a lab's own tests.
 
 package runtime
 
-// RaftkitMachine is set by package raftkit_timing, which has the reasons for its numbers. All 0 means schedule 3.
+// RaftkitMachine is set by package raftkit_timing, which has the reasons for its numbers.
 var RaftkitMachine struct {
 	// Of a thousand locks in the tester's calls, so many are taken late, by up to LongestLateCall.
 	LateCalls, LongestLateCall uint64
