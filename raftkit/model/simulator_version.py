@@ -4,7 +4,7 @@ There is only one simulator, and nothing in a run depends on this number. It is 
 ``schedule``, so that a later release does not take its own run of a seed for the stored one.
 """
 
-SIMULATOR_VERSION = 9
+SIMULATOR_VERSION = 10
 """Raise it once in each release that gives a seed another run. ``make digests`` shows whether a change does."""
 
 _RELEASES = {

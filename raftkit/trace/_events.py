@@ -23,7 +23,8 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     ``versions`` (versioned keys). ``max_raft_state`` is the state size at which the service should take a snapshot.
     ``voters`` is the initial configuration. ``drawn`` lists the random settings of a test with ``draw``. ``groups`` has
     the name and size of each Raft group of a sharded lab, in server order. ``is_app`` means that an ``AppAdapter`` runs
-    the servers, so raftkit itself reads their state and applies their entries."""
+    the servers, so raftkit itself reads their state and applies their entries. ``delays`` is false in a run
+    without delays."""
 
     __test__ = False
     schema_version: int
@@ -42,6 +43,7 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     drawn: str = ""
     groups: tuple[tuple[str, int], ...] = ()
     is_app: bool = False
+    delays: bool = True
 
 
 class StepBegan(Event, frozen=True, tag="step_began"):
