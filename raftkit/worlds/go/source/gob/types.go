@@ -4,15 +4,10 @@
 // A decoder's tables depend only on the descriptions that it has read and on the types that it has compiled, in their
 // order. So these steps form a tree, and all decoders that have taken the same steps share the tables of one node. A
 // decoder copies them before it does any work of its own. Only steps without an error are remembered.
-//
-// Each new map draws one of the run's random numbers. A decoder that skips a step draws as many as the step did.
 
 package gob
 
-import (
-	"reflect"
-	"runtime"
-)
+import "reflect"
 
 // A lab takes a few hundred different steps. Beyond this number, new ones are not remembered.
 const raftkitMostSteps = 2000
@@ -32,10 +27,6 @@ type raftkitStep struct {
 	engines   map[reflect.Type]map[typeId]**decEngine
 	ignorers  map[typeId]**decEngine
 	next      []*raftkitStep
-
-	// The first time, a step may also fill tables of the whole program, which draws more numbers. The second time counts.
-	isCounted bool
-	draws     int
 }
 
 var (
@@ -75,29 +66,23 @@ func (dec *Decoder) raftkitEngine(id typeId, target *userTypeInfo) (**decEngine,
 func (dec *Decoder) raftkitTakeStep(id typeId, target *userTypeInfo, work func() error) error {
 	from, unread := dec.raftkitAt, dec.buf.Bytes()
 	step := from.find(id, target, unread)
-	if step != nil && step.isCounted {
-		runtime.RaftkitDraw(step.draws)
+	if step != nil {
 		dec.buf.Drop(len(step.description))
 		dec.raftkitAt, dec.wireType, dec.decoderCache, dec.ignorerCache = step, step.wireTypes, step.engines, step.ignorers
 		return nil
 	}
 
 	dec.raftkitOwnTables()
-	drawsBefore := runtime.RaftkitDraws()
 	if err := work(); err != nil {
 		return err
 	}
-	switch {
-	case step != nil:
-		step.isCounted, step.draws = true, runtime.RaftkitDraws()-drawsBefore
-	case raftkitSteps < raftkitMostSteps:
-		description := string(unread[:len(unread)-dec.buf.Len()])
-		step = &raftkitStep{raftkitInput: raftkitInput{id, target, description, dec.buf.Len() == 0}}
-		from.next = append(from.next, step)
-		raftkitSteps++
-	default:
+	if raftkitSteps >= raftkitMostSteps {
 		return nil
 	}
+	description := string(unread[:len(unread)-dec.buf.Len()])
+	step = &raftkitStep{raftkitInput: raftkitInput{id, target, description, dec.buf.Len() == 0}}
+	from.next = append(from.next, step)
+	raftkitSteps++
 	dec.raftkitAt, step.wireTypes, step.engines, step.ignorers = step, dec.wireType, dec.decoderCache, dec.ignorerCache
 	return nil
 }
@@ -124,13 +109,11 @@ func (dec *Decoder) raftkitOwnTables() {
 		return
 	}
 	dec.raftkitAt = nil
-	runtime.RaftkitWithoutDraws(func() {
-		dec.wireType, dec.ignorerCache = raftkitCopy(dec.wireType), raftkitCopy(dec.ignorerCache)
-		dec.decoderCache = raftkitCopy(dec.decoderCache)
-		for typ, engines := range dec.decoderCache {
-			dec.decoderCache[typ] = raftkitCopy(engines)
-		}
-	})
+	dec.wireType, dec.ignorerCache = raftkitCopy(dec.wireType), raftkitCopy(dec.ignorerCache)
+	dec.decoderCache = raftkitCopy(dec.decoderCache)
+	for typ, engines := range dec.decoderCache {
+		dec.decoderCache[typ] = raftkitCopy(engines)
+	}
 }
 
 func raftkitCopy[K comparable, V any](table map[K]V) map[K]V {
