@@ -221,6 +221,6 @@ def refuse_other_simulator(version: int, setting: str) -> None:
         return
     raise RaftkitError(
         f"{setting} asks for simulator version {version}, but this raftkit has version {SIMULATOR_VERSION}\n"
-        f"  for the same runs: install {releases_with(version)} (see CHANGELOG.md)\n"
+        f"  for the same runs: use {releases_with(version)} (see CHANGELOG.md)\n"
         f"  for new runs:      remove {setting}"
     )

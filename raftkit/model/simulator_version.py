@@ -8,14 +8,14 @@ SIMULATOR_VERSION = 10
 """Raise it once in each release that gives a seed another run. ``make digests`` shows whether a change does."""
 
 _RELEASES = {
-    1: "raftkit 0.1.0 to 1.7.0",
-    2: "raftkit 0.1.0 to 1.7.0",
+    1: "raftkit 1.0.0 to 1.7.0",
+    2: "raftkit 1.0.0 to 1.7.0",
     3: "raftkit 1.0.0 to 1.7.0",
     4: "raftkit 1.2.0 to 1.7.0",
     5: "raftkit 1.3.0 to 1.7.0",
     6: "raftkit 1.4.0 to 1.7.0",
     7: "raftkit 1.5.0 to 1.7.0",
-    8: "raftkit 1.6.0 and 1.7.0",
+    8: "raftkit 1.6.0 to 1.7.0",
     9: "raftkit 1.7.0",
 }
 """The releases that have each earlier version. Up to 1.7.0, every release also had all versions before its own."""

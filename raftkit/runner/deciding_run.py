@@ -11,10 +11,11 @@ import os
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from pathlib import Path
 
 from raftkit.contract import WATCHING_ADAPTER_FILE, has_own_service
 from raftkit.errors import ContractError
-from raftkit.model import Result
+from raftkit.model import SIMULATOR_VERSION, Result
 from raftkit.runner.conditions import PauseChoice
 from raftkit.runner.explaining.explained import explained
 from raftkit.runner.instruments.choose import choose_instruments
@@ -74,6 +75,7 @@ def run_and_explain(
     request, ended = _try_until_one_counts(request, test, lessons, missed_saves, on_log, instruments)
     result = _with_cause(request, test, ended, on_failure)
     result = _with_side_runs(result, request, lessons)
+    result = _with_version_note(result, test)
     return _with_stand_in_warning(result, asked, request)
 
 
@@ -139,13 +141,21 @@ def _with_cause(request: RunRequest, test: Test, ended: EndedRun, on_failure: On
 
 def _with_side_runs(result: Result, request: RunRequest, lessons: Lessons) -> Result:
     """Add what went wrong in the side runs that have learned the names in messages."""
-    # Not every unknown field is listed as a skipped check. A run that a real limit has ended might have explained one.
+    # Not every unknown field is listed as a skipped check. A run that was cut short might have explained one.
     if lessons.error and (result.not_judged or lessons.was_cut_short):
         result = _with_warning(result, lessons.error)
     if isinstance(request.purpose, ForDebugger | ForRecording):
         return result  # the run that it repeats has reported any failure there
     with side_run():
         return replace(result, side_failure=lessons.find_failure(run_and_explain))
+
+
+def _with_version_note(result: Result, test: Test) -> Result:
+    """Say so if a test was written for the seeds of another simulator. It is stored data, so it runs all the same."""
+    if test.schedule in (None, SIMULATOR_VERSION):
+        return result
+    note = f"{Path(test.suite).name} has `schedule: {test.schedule}`, but its seeds now give other runs"
+    return _with_warning(result, note)
 
 
 def _with_stand_in_warning(result: Result, asked: RunRequest, fitted: RunRequest) -> Result:

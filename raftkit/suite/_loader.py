@@ -11,6 +11,7 @@ from typing import Any, get_args
 from raftkit.errors import SuiteError
 from raftkit.model import NEEDS, SIMULATOR_VERSION
 from raftkit.oracles import FACTS, ORACLES
+from raftkit.stored.suites import upgrade_test
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import read_plagues
 from raftkit.suite._booleans import booleans_in, is_true
@@ -256,7 +257,7 @@ class _SuiteReader:
                 "`largest_snapshot` needs a service that takes snapshots", advice="add `snapshot_every: 10`"
             )
         values["needs"] = tuple(dict.fromkeys((*values.get("needs", ()), *_needs(steps))))
-        values.setdefault("delays", has_delays_by_default(values.get("schedule"), "deviations" in values))
+        values = upgrade_test(values)
         test = Test(
             id=key.text,
             part=part,
@@ -446,16 +447,6 @@ def _whole_number(node: YamlNode) -> int:
     if not isinstance(node, Scalar) or node.quoted or not re.fullmatch(r"\d{1,9}", node.text, re.ASCII):
         raise node.place.error(f"expected a whole number, such as 100, found {describe(node)}")
     return int(node.text)
-
-
-def has_delays_by_default(schedule: int | None, has_deviations: bool) -> bool:
-    """Whether a test without the key ``delays`` has them.
-
-    Simulator version 1 had none. Its shrunk suites have ``deviations``, and name no version.
-    """
-    if schedule is None:
-        return not has_deviations
-    return schedule != 1
 
 
 def read_schedule(node: YamlNode) -> int:

@@ -19,7 +19,7 @@ from raftkit.runner.explaining.examining_limits import EXAMINING_SECONDS, expect
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runner.setup.subject import implementation_name, scope_for
 from raftkit.runs.batch.finding_search import FindingSearch
-from raftkit.runs.batch.plan.offered_parts import offered_parts, tests_of_files, tests_of_parts
+from raftkit.runs.batch.plan.offered_parts import lacking_part, offered_parts, tests_of_files, tests_of_parts
 from raftkit.runs.batch.plan.options import BatchOptions
 from raftkit.runs.batch.plan.second_runs import EXAMINING, FailureToExplain, choose_explained
 from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
@@ -218,10 +218,10 @@ def _possible(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> Ch
             param_hint="--nemesis",
         )
     parts = offered_parts(version.spec, mode)
-    if lacking := parts.lacks(part for part in chaos.parts if part in OPTIONAL_PARTS):
+    if lacking := lacking_part(parts, (part for part in chaos.parts if part in OPTIONAL_PARTS)):
         raise typer.BadParameter(f"this works only for a Raft with {lacking}", param_hint="--parts")
     chaos = replace(
-        chaos, parts=chaos.parts or tuple(part for part in OPTIONAL_PARTS if not parts.lacks([part]))
+        chaos, parts=chaos.parts or tuple(part for part in OPTIONAL_PARTS if not lacking_part(parts, [part]))
     )
     return chaos if chaos.nemeses else replace(chaos, without=tuple(sorted(impossible.union(chaos.without))))
 

@@ -1,6 +1,7 @@
 """Finds the optional parts of an implementation before its tests are chosen."""
 
 import re
+from collections.abc import Iterable
 from contextlib import closing, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -8,7 +9,8 @@ from tempfile import TemporaryDirectory
 from raftkit.contract import locate
 from raftkit.contract.languages import Ability
 from raftkit.errors import ContractError
-from raftkit.model import DISK, MEMBERS, READS, DiskModel, OptionalParts, RunMode
+from raftkit.model import DISK, MEMBERS, READS, DiskModel, OptionalParts, RunMode, Verdict
+from raftkit.report.screen.terminal import print_error
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.child.watchdog import CHECK_LIMITS
@@ -17,6 +19,7 @@ from raftkit.runner.setup.subject import scope_for
 from raftkit.runs.batch.plan.subjects import load_implementation
 from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.support.paths import impls_dir
+from raftkit.support.text import sanitize_line
 from raftkit.trace import PartsDeclared, read_trace
 
 _METHODS = re.compile(rb"\b(?:read_index|change_members|begin_read|begin_change)\b")
@@ -28,10 +31,11 @@ _FOLDER = re.compile(rb"(?s)raftkit\.contract\.(?:async_)?adapter\b.*\bself\.fol
 _ONLY_START = "{part: parts, tests: {TestParts: {servers: 1, needs: [reads], steps: [sleep: 1ms]}}}"
 
 
-def offered_parts(implementation: str, mode: RunMode) -> OptionalParts:
-    """Return what a Raft declares. One that cannot start declares nothing: its first test says why.
+def offered_parts(implementation: str, mode: RunMode) -> OptionalParts | None:
+    """Return what a Raft declares; None if it has failed before it could, so that it may have any part.
 
     Only a running server can tell. To save that start, a Raft whose files name no optional method is not asked.
+    One that cannot be loaded declares nothing: its first test says why.
     """
     with suppress(ContractError, OSError):
         location = locate(implementation, impls=impls_dir())
@@ -47,11 +51,16 @@ def offered_parts(implementation: str, mode: RunMode) -> OptionalParts:
     return OptionalParts()
 
 
-def tests_of_parts(parts: OptionalParts) -> list[Test]:
-    """Return those tests of the suites for reads and members that fit a Raft."""
-    suites = [suite for suite in (READS, MEMBERS) if not parts.lacks([suite])]
+def lacking_part(parts: OptionalParts | None, needs: Iterable[str]) -> str:
+    """Describe the first of these needs that a Raft is known to lack; empty if there is none."""
+    return "" if parts is None else parts.lacks(needs)
+
+
+def tests_of_parts(parts: OptionalParts | None) -> list[Test]:
+    """Return those tests of the suites for reads and members that may fit a Raft."""
+    suites = [suite for suite in (READS, MEMBERS) if not lacking_part(parts, [suite])]
     tests = find_tests(suites, suites_dir=suites_dir()) if suites else []
-    return [test for test in tests if not parts.lacks(test.needs)]
+    return [test for test in tests if not lacking_part(parts, test.needs)]
 
 
 def tests_of_files(implementation: str) -> list[Test]:
@@ -70,7 +79,7 @@ def lacks_power_losses(implementation: str, mode: RunMode) -> bool:
     return mode.disk is DiskModel.KILL and bool(tests_of_files(implementation))
 
 
-def _ask_a_server(spec: str, mode: RunMode) -> OptionalParts:
+def _ask_a_server(spec: str, mode: RunMode) -> OptionalParts | None:
     with TemporaryDirectory(prefix="raftkit-") as folder, closing(RunnerClient()) as child:
         suite, trace = Path(folder, "parts.yaml"), Path(folder, "trace.jsonl")
         suite.write_text(_ONLY_START, encoding="utf-8")
@@ -83,6 +92,12 @@ def _ask_a_server(spec: str, mode: RunMode) -> OptionalParts:
             mode=RunMode(isolate=mode.isolate, delays=False),
             trace_file=str(trace),
         )
-        child.run(request, RunInfo(part="", title="", servers=1))
-        declared = (event.parts for event in read_trace(trace) if type(event) is PartsDeclared)
-        return next(declared, OptionalParts())
+        result = child.run(request, RunInfo(part="", title="", servers=1))
+        events = read_trace(trace) if trace.exists() else ()
+        declared = next((event.parts for event in events if type(event) is PartsDeclared), None)
+    if declared is None or result.verdict is Verdict.CRASHED:
+        reason = sanitize_line(result.reason)
+        print_error(f"warning: the run with one server that asks for optional parts failed: {reason}")
+    if declared is None:
+        print_error("  so raftkit assumes that this Raft may have reads and membership changes")
+    return declared
