@@ -100,8 +100,8 @@ def test_all_batches_read_the_same_options(name: str, monkeypatch: pytest.Monkey
     given: list[BatchOptions] = []
     monkeypatch.setattr("raftkit.commands.gotest.command.run_gotest", given.append)
     monkeypatch.setattr("raftkit.runs.batch.session.run_batch", lambda _, options: given.append(options))
-    assert run([name, "--impl", "reference", "--page", "--schedule", "1", "--archive", "-n", "7"]) == 0
-    assert [(each.page, each.mode.schedule, each.keep, each.runs) for each in given] == [(True, 1, "all", 7)]
+    assert run([name, "--impl", "reference", "--page", "--archive", "-n", "7"]) == 0
+    assert [(each.page, each.keep, each.runs) for each in given] == [(True, "all", 7)]
 
 
 @pytest.mark.parametrize(("options", "seeds"), [([], 20), (["-n", "3"], 3), (["--seeds", "3"], 3)])

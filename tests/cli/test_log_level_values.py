@@ -6,7 +6,6 @@ import pytest
 
 from raftkit.cli.commands import run
 from raftkit.contract.languages import GO, PROGRAM, PYTHON
-from raftkit.model import SCHEDULE
 from raftkit.model.log_levels import log_level_text, parse_log_level
 from raftkit.runner.setup.left_out import why_level_only_hides
 from raftkit.support.exit_codes import Exit
@@ -36,6 +35,6 @@ def test_each_command_refuses_a_wrong_level(command: str, capsys: pytest.Capture
 
 
 def test_other_languages_are_told_that_the_level_only_hides_lines() -> None:
-    assert why_level_only_hides(GO, SCHEDULE)
-    assert why_level_only_hides(PROGRAM, SCHEDULE)
-    assert not why_level_only_hides(PYTHON, SCHEDULE)
+    assert why_level_only_hides(GO)
+    assert why_level_only_hides(PROGRAM)
+    assert not why_level_only_hides(PYTHON)

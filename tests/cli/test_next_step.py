@@ -119,7 +119,7 @@ def test_a_pass_of_a_test_of_files_suggests_power_losses(
         ([], "raft", 100, USUAL_MODE, "gotest --impl lab --race"),
         (["3A"], "raft", 100, USUAL_MODE, "gotest 3A --impl lab --race"),
         ([], "raft", 1, RunMode(race=True), "gotest --impl lab --harsh -n 100"),
-        (["3A"], "raft", 1, RunMode(race=True, schedule=3), "gotest 3A --impl lab --harsh -n 100"),
+        (["3A"], "raft", 1, RunMode(race=True), "gotest 3A --impl lab --harsh -n 100"),
         ([], "raft", 100, RunMode(harsh=True), "test --impl lab"),
         (["3A"], "raft", 100, RunMode(harsh=True), "test 3A --impl lab"),
         (["raft", "Mine"], "raft", 100, RunMode(harsh=True), "gotest Mine --impl lab --harsh -n 1000"),

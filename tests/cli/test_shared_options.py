@@ -53,11 +53,11 @@ def parsed(monkeypatch: pytest.MonkeyPatch) -> list[Any]:
 @pytest.mark.parametrize("command", ["test", "stress", "chaos", "gotest"])
 @pytest.mark.sandbox
 def test_each_command_reads_the_common_options(command: str, stop: str, parsed: list[Any]) -> None:
-    common = "--impl reference -p 3 -q --isolate --fail-on-warnings --schedule 6 --test-limit 7s --memory-limit 2GiB"
+    common = "--impl reference -p 3 -q --isolate --fail-on-warnings --schedule 10 --test-limit 7s --memory-limit 2GiB"
     assert run([command, *common.split(), stop]) == Exit.PASSED
     (asked,) = parsed
     assert (asked.jobs, asked.quiet) == (3, True)
-    assert asked.mode == RunMode(isolate=True, fail_on_remarks=True, schedule=6)
+    assert asked.mode == RunMode(isolate=True, fail_on_remarks=True)
     assert asked.limits == Limits(test_ns=7 * SECOND, memory_bytes=2 << 30)
     assert asked.max_failures == 1 if command == "test" else asked.until.failure
 

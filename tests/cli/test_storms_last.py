@@ -67,13 +67,6 @@ def test_storms_follow_with_two_seeds(lab, raftkit, jobs: str) -> None:
     assert f"\nPASS  {LAB + STORMS * SEEDS + len(SWARM + SCENARIOS)} passed  " in done.stdout
 
 
-@pytest.mark.slow
-def test_an_earlier_schedule_has_no_crashes_after_saves(lab, raftkit) -> None:
-    folder = lab(*PASS)
-    assert raftkit("test", "--schedule", "6", "--seed", "7", "-j", "1", "--json", "r.json").returncode == 0
-    assert set(SCENARIOS) - ran(folder).keys() == {"TestCrashAfterEachSave", "TestCrashAfterEachSnapshot"}
-
-
 def test_no_storm_runs_only_the_labs_tests(lab, raftkit) -> None:
     """No scenario, either."""
     folder = lab(*PASS)

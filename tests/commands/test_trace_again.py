@@ -116,8 +116,7 @@ def test_a_pass_of_the_courses_own_test_opens():
     assert ("RequestVote" in shown.stdout, shown.stderr) == (True, "")
 
 
-@pytest.mark.parametrize("schedule", ["5", "6"])
-def test_a_line_of_plain_structlog_keeps_level_topic_and_fields(schedule):
+def test_a_line_of_plain_structlog_keeps_level_topic_and_fields():
     with open("raft.py", "a") as source:
         source.write(
             "import structlog\n"
@@ -127,14 +126,11 @@ def test_a_line_of_plain_structlog_keeps_level_topic_and_fields(schedule):
             "try: 1 / 0\n"
             "except ZeroDivisionError: own.exception('own line')\n"
         )
-    passes("test", TEST, "--seed", "7", "--schedule", schedule, "--trace", "traces")
+    passes("test", TEST, "--seed", "7", "--trace", "traces")
     events = map(json.loads, Path(f"traces/{TEST}-7.jsonl").read_text().splitlines())
     lines = [(each["topic"], each.get("fields")) for each in events if "own line" in each.get("text", "")][:3]
-    if schedule == "5":
-        assert [topic for topic, _ in lines] == ["PRNT"] * 3
-    else:
-        assert lines == [
-            ("VOTE", {"level": "warning", "term": 4}),
-            ("TRCE", {"level": "debug", "term": 4, "topic": "mine"}),
-            ("ERRO", {"level": "error", "term": 4, "error": "ZeroDivisionError: division by zero"}),
-        ]
+    assert lines == [
+        ("VOTE", {"level": "warning", "term": 4}),
+        ("TRCE", {"level": "debug", "term": 4, "topic": "mine"}),
+        ("ERRO", {"level": "error", "term": 4, "error": "ZeroDivisionError: division by zero"}),
+    ]

@@ -142,7 +142,7 @@ def test_a_mutant_fails_with_its_cause_and_the_members(
 def test_without_oracles_the_scenario_goes_on_to_the_harm(
     mutant: str, test: str, kind: str, cause: str, tmp_path: Path
 ) -> None:
-    mode = RunMode(schedule=USUAL_MODE.schedule, oracles=OracleSet.LAB)
+    mode = RunMode(oracles=OracleSet.LAB)
     failure = run(f"mutants/{mutant}.py", f"Test{test}Members", tmp_path / "trace.jsonl", mode=mode).failure
     assert failure is not None
     assert failure.explanation is not None

@@ -70,7 +70,6 @@ def test_a_rule_on_votes_needs_no_witness(tmp_path):
 @slow
 def test_a_copy_clears_a_vote_that_was_saved_before_its_request():
     design = SOUND / "saves_its_vote_ahead.py"
-    assert run_with_fields(design, "TestPersist12C", schedule=7).result.failure.kind == "AnsweredBeforeSaving"
     run = run_with_fields(design, "TestPersist12C")
     assert (run.result.verdict, run.result.not_judged, run.mistakes()) == (Verdict.PASSED, (), [])
 
@@ -137,7 +136,6 @@ def test_a_copy_clears_a_heartbeat_whose_save_was_missed(tmp_path, monkeypatch):
     monkeypatch.setattr(oracle_runner, "ORACLES", {"commit_safety": ORACLES["commit_safety"]})
     monkeypatch.setattr(Record, "saved_since", lambda *_: False)
     raft = overtaken_by_heartbeats(tmp_path, saves_at_once=True)
-    assert run_with_fields(raft, "TestPersist12C", schedule=7).result.failure.kind == "AnsweredBeforeSaving"
     result = run_with_fields(raft, "TestPersist12C").result
     assert (result.verdict, result.not_judged) == (Verdict.PASSED, ())
 

@@ -35,7 +35,7 @@ def outputs_of(tmp_path: Path) -> Callable[..., list[Any]]:
         (tmp_path / "raft.py").write_text(
             f"{ADAPTER}{indent(dedent(code), ' ' * 8)}\n{indent(methods, ' ' * 4)}"
         )
-        world, outputs = InlineWorld(locate(str(tmp_path / "raft.py")), "1", schedule=1), []
+        world, outputs = InlineWorld(locate(str(tmp_path / "raft.py")), "1", delays=False), []
         world.send(CreateServer(1, 0, 1, 1, b"", b""))
         try:
             while more := world.run_until(SECOND).outputs:

@@ -4,11 +4,9 @@ import pytest
 from history import History, judge
 
 from raftkit.errors import RunFailed
-from raftkit.model import MS, Quorum, RunMode
-from raftkit.oracles import ORACLES, FutileRequests, Record, futile_requests
-from raftkit.runner.judging.oracle_runner import OracleRunner
-from raftkit.suite import Test as SuiteTest
-from raftkit.trace import FaultBegan, FaultEnded, RpcFailed, Trace
+from raftkit.model import MS
+from raftkit.oracles import FutileRequests, Record, futile_requests
+from raftkit.trace import FaultBegan, FaultEnded, RpcFailed
 
 ROUNDS = 3_000
 
@@ -116,28 +114,6 @@ def test_a_follower_may_refuse_while_its_service_stalls():
     history = Rounds().add(FaultBegan(0, 1, "stall", "", 1, [1])).repeat(is_refused)
     assert history.failure() is None
     assert history.add(FaultEnded(history.now, 1, 1)).repeat(is_refused).failure()
-
-
-def test_a_run_of_an_earlier_schedule_goes_on():
-    test = SuiteTest(
-        id="",
-        part="",
-        title="",
-        suite="",
-        line=0,
-        servers=3,
-        steps=(),
-        not_judged_by=tuple(ORACLES.keys() - {"futile_requests"}),
-    )
-
-    def run(schedule):
-        OracleRunner(test, trace := Trace(), RunMode(schedule=schedule), Quorum.of_size(3))
-        for event in Rounds().repeat(is_refused).events:
-            trace.announce(event)
-
-    run(schedule=3)
-    with pytest.raises(RunFailed):
-        run(schedule=4)
 
 
 def test_the_loops_with_several_followers_add_up(monkeypatch):

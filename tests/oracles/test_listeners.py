@@ -15,7 +15,6 @@ from raftkit.oracles import (
     offers,
 )
 from raftkit.oracles.shared.by_kind import GivesUp
-from raftkit.oracles.shared.record import Record
 
 OFFERS = (
     ChecksRetainedEntries,
@@ -36,15 +35,12 @@ def test_what_an_oracle_offers_depends_on_its_class_alone(what: type) -> None:
 
 
 def test_who_has_given_up_is_shown_nothing_more() -> None:
-    """Leaders without a majority would be a breach, but one of the replies could not be read."""
-    oracle = ORACLES["elected"]()
-    oracle.record = Record(schedule=8)  # later ones go on
+    oracle = ORACLES["commit_safety"]()
     assert isinstance(oracle, GivesUp)
     calls = []
     oracle.on_done = lambda: calls.append(oracle.gave_up)
     history = History()
-    history.vote(0, 1, term=1)
-    history.reply(history.stand(0, 2, term=1), reply="perhaps")
-    history.leads(2, term=1)
+    for _ in range(2):
+        history.send(0, 1, "AppendEntries", Term=1, Packed=[1, 2])
     show(oracle, history.events)
-    assert calls == ["a reply to RequestVote"]
+    assert calls == ["AppendEntries"]

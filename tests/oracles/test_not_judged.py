@@ -8,7 +8,7 @@ from history import History
 
 from raftkit.cluster.network._name_translation import NameTranslator
 from raftkit.contract import PAPER_FIELDS, PAPER_METHODS
-from raftkit.model import Limits, NotJudged, Result, RunMode, Verdict
+from raftkit.model import Limits, NotJudged, Result, Verdict
 from raftkit.oracles import OF_MEMBERS, ORACLES, MessageView, UnreadableMessages
 from raftkit.oracles.shared.name_hints import likely_keys, likely_method
 from raftkit.report.checks.unchecked import MOST_TOLD, UncheckedSummary
@@ -48,7 +48,7 @@ def source(*, votes_twice: bool = False, says_what_it_means: bool = False) -> st
 
 
 def run(folder: Path, text: str, test: str = "TestManyElections2A") -> Result:
-    """Run under schedule 1, which learns nothing: later ones find out by themselves what these names mean."""
+    """Run without learning, which would find out what these names mean."""
     (folder / "raft.py").write_text(text)
     return run_and_explain(
         RunRequest(
@@ -57,8 +57,7 @@ def run(folder: Path, text: str, test: str = "TestManyElections2A") -> Result:
             implementation=str(folder / "raft.py"),
             seed=1,
             limits=Limits(),
-            mode=RunMode(schedule=1),
-        )
+        ).under(has_no_lessons=True)
     )
 
 
@@ -69,7 +68,6 @@ def test_names_that_are_told_are_read(tmp_path: Path, test: str) -> None:
 
 
 def test_names_that_nobody_knows_are_not_judged(tmp_path: Path) -> None:
-    """Under schedule 1, which learns nothing."""
     result = run(tmp_path, source(), "TestPersist12C")
     assert result.verdict is Verdict.PASSED
     assert [blind.what for blind in result.not_judged] == [view.value for view in MessageView]
@@ -105,21 +103,6 @@ def test_a_bug_is_seen_once_the_names_are_told(tmp_path: Path) -> None:
     result = run(tmp_path, source(votes_twice=True, says_what_it_means=True))
     assert result.verdict is Verdict.FAILED
     assert "voted twice" in result.reason
-
-
-def test_who_gives_up_at_a_message_says_so(tmp_path: Path) -> None:
-    """Under old schedules, any unknown reply ends the check of commits."""
-    text = REFERENCE.replace(
-        "log.vote(",
-        "threading.Thread(target=self._peers[self._others[0]].call, args=('share', 1)).start()\n        log.vote(",
-        1,
-    )
-    text += "\n    def share(self, args: int) -> int:\n        return args\n"
-    result = run(tmp_path, text, "TestBasicAgree2B")
-    assert result.verdict is Verdict.PASSED
-    assert [(one.instead, one.oracles) for one in result.not_judged] == [
-        ("a reply to share", ("commit_safety",))
-    ]
 
 
 def test_every_name_of_the_paper_is_known_to_those_who_read_messages() -> None:

@@ -82,7 +82,6 @@ def test_votes_that_cannot_be_judged_are_named(events, change, oracle):
 def test_snapshots_that_cannot_be_read_are_named(events, change, oracle, missing):
     (skipped,) = left_out(events, "install_snapshot", "args", change)
     assert (oracle in skipped.oracles, skipped.missing) == (True, missing)
-    assert left_out(events, "install_snapshot", "args", change, schedule=5) == ()
 
 
 def test_a_flag_that_is_false_costs_no_check(events):

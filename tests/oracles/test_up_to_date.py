@@ -6,7 +6,7 @@ import pytest
 from history import History, judge
 
 from raftkit.errors import RunFailed
-from raftkit.oracles import OneVote, Record, UpToDateVotes
+from raftkit.oracles import OneVote, UpToDateVotes
 
 VOTER, CANDIDATE = 1, 2
 
@@ -79,13 +79,6 @@ def test_a_vote_for_an_outdated_log_is_convicted(name):
 @pytest.mark.parametrize("name", LEGAL)
 def test_a_vote_that_may_be_right_passes(name):
     judge(UpToDateVotes(), LEGAL[name]())
-
-
-def test_a_run_of_an_older_schedule_goes_on():
-    """Its recorded trace does not end at the vote."""
-    oracle = UpToDateVotes()
-    oracle.record = Record(schedule=2)
-    judge(oracle, vote(with_entries()))
 
 
 @pytest.mark.parametrize(("replied_term", "votes_twice"), [(3, True), (5, False)])

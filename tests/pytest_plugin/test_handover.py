@@ -30,7 +30,9 @@ def test_a_worker_gets_every_field_and_parses_nothing(pytester: pytest.Pytester,
         trace_dir=Path("/traces"),
         json=Path("/results.json"),
         live_logs=True,
-        mode=RunMode(oracles=OracleSet.LAB, clock=Clock.REAL, disk=DiskModel.POSIX, schedule=2, log_level=10),
+        mode=RunMode(
+            oracles=OracleSet.LAB, clock=Clock.REAL, disk=DiskModel.POSIX, delays=False, log_level=10
+        ),
         check_determinism=True,
         examines_later=True,
     )
@@ -61,7 +63,7 @@ def test_the_command_and_plain_pytest_make_the_same_settings(
     write()
     line = (
         "2A.yaml --impl raft.py --seeds 3..4 --test-limit 7s --total-limit 9s --cpu-limit 5s --memory-limit 2GiB "
-        "--isolate --apart --oracles lab --preempt --race --clock-factor 2 --disk power --schedule 6 "
+        "--isolate --apart --oracles lab --preempt --race --clock-factor 2 --disk power --schedule 10 "
         "--fail-on-warnings --check-determinism --no-held-calls --log-level info"
     )
     arguments = line.split()

@@ -23,13 +23,22 @@ from raftkit.runs.past.history import SavedRun
 from raftkit.runs.past.text import run_text
 from raftkit.support.paths import impls_dir
 
-# Schedule 1 learns no names, so these messages stay unread however much later schedules understand.
-UNREAD_RUN = ("--impl", "raft.py", "--seed", "1", "--schedule", "1", "-j", "1", "-q")
+UNREAD_RUN = ("--impl", "raft.py", "--seed", "1", "-j", "1", "-q")
 
 
 def source() -> str:
-    """Return the reference implementation, with a method whose name raftkit cannot guess."""
-    return (impls_dir() / "reference/raft.py").read_text().replace("append_entries", "tell")
+    """Return the reference, with a method whose name raftkit can neither guess nor learn: that run crashes."""
+    text = (impls_dir() / "reference/raft.py").read_text().replace("append_entries", "tell")
+    return (
+        text
+        + """
+    _start = start
+
+    def start(self, command):
+        assert command != 700001
+        return self._start(command)
+"""
+    )
 
 
 def unread(*oracles: str) -> NotJudged:
@@ -120,7 +129,7 @@ def test_all_reports_of_a_command_have_the_same_count(tmp_path, command):
 def test_plain_pytest_has_the_count(tmp_path):
     (tmp_path / "raft.py").write_text(source())
     suite = impls_dir().parent / "suites/2B.yaml"
-    options = "-k", "TestBasicAgree2B", "--impl", "raft.py", "--seed", "1", "--schedule", "1"
+    options = "-k", "TestBasicAgree2B", "--impl", "raft.py", "--seed", "1"
     command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "-c", "/dev/null", suite, *options]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert re.search(r"^PASS  1 passed, \d+ checks skipped  ", done.stdout, re.MULTILINE), done.stderr

@@ -48,7 +48,7 @@ def test_what_restarts_show(starts, saving):
 
 
 @pytest.mark.parametrize("seeks", [False, True])
-def test_before_schedule_6_an_app_saves_if_it_seeks_a_file(seeks):
+def test_an_app_seems_to_save_if_it_seeks_a_file(seeks):
     assert facts_of(replace(FIRST, seeks_saved_state=seeks)).saves is seeks
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.model import SCHEDULE, Limits, Result, RunMode, Verdict
+from raftkit.model import Limits, Result, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.side_runs import restart_check
@@ -61,9 +61,7 @@ ASKS_AFTER_REPLY = """with self._lock:
             self._ask_in_vain(args.candidate_id)"""
 
 
-def run(
-    folder: Path, *, votes_twice: bool, before: str = "", after: str = "", schedule: int = SCHEDULE
-) -> Result:
+def run(folder: Path, *, votes_twice: bool, before: str = "", after: str = "") -> Result:
     (folder / "reference_raft.py").write_text((impls_dir() / "reference/raft.py").read_text())
     (folder / "raft.py").write_text(RAFT.format(before=before, after=after, forgets_own_vote=votes_twice))
     request = RunRequest(
@@ -72,7 +70,6 @@ def run(
         implementation=str(folder / "raft.py"),
         seed=1,
         limits=Limits(),
-        mode=RunMode(schedule=schedule),
         trace_file=str(folder / "trace.jsonl"),
     )
     return run_and_explain(request)
@@ -82,7 +79,6 @@ def run(
     "design",
     [
         pytest.param({"before": STANDS}, id="it-stands-before-the-handler-runs"),
-        pytest.param({"before": STANDS, "schedule": 8}, id="under-an-older-schedule"),
         pytest.param({"before": STANDS_AND_REFUSES_ONCE}, id="its-disk-has-the-term-when-it-is-asked-again"),
         pytest.param({"after": ASKS_AFTER_REPLY}, id="its-request-leaves-after-its-reply"),
     ],

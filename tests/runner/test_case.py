@@ -6,7 +6,7 @@ import signal
 
 import pytest
 
-from raftkit.model import SCHEDULE, SECOND, OracleSet, Verdict
+from raftkit.model import SECOND, OracleSet, Verdict
 
 LEADER_WITH = """
     import threading, time
@@ -147,7 +147,7 @@ def test_an_exception_ends_as_crashed(run, bodies, step, reason):
 @pytest.mark.usefixtures("short_busy_limit")
 def test_a_loop_that_never_waits_ends_as_busy(run, bodies, step):
     """With the place where it loops."""
-    result = run(step + "\n", implementation(**bodies), schedule=SCHEDULE)
+    result = run(step + "\n", implementation(**bodies))
     assert result.verdict is Verdict.BUSY
     assert "loops without ever waiting" in result.reason
     assert "mini_raft.py:" in result.failure.details

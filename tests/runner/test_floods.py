@@ -44,7 +44,7 @@ def request_for(folder, suite="2A", test="TestInitialElection2A"):
 def test_an_entry_that_fits_no_request_ends_the_test(tmp_path, monkeypatch):
     monkeypatch.setattr(futile_requests, "MOST_REPEATS", 2_000)
     folder = wrong(tmp_path, *ENTRY_FITS_NO_REQUEST)
-    result = run(folder, RunMode(schedule=4), "TestCommandSizes1", suite=suites_dir() / "swarm.yaml")
+    result = run(folder, RunMode(), "TestCommandSizes1", suite=suites_dir() / "swarm.yaml")
     failure = result.failure
     assert (failure.kind, failure.variant, failure.explanation.cause) == (
         "RpcFlood",

@@ -4,7 +4,7 @@ import pytest
 
 from raftkit.contract import SAVING, SNAPSHOTS, Edition
 from raftkit.errors import RunFailed
-from raftkit.model import SCHEDULE, Verdict
+from raftkit.model import Verdict
 from raftkit.runner.setup import left_out
 from raftkit.suite import find_tests, suites_dir
 
@@ -19,7 +19,7 @@ TESTS = find_tests(["TestBasicAgree2B", BYTES, PERSIST, NO_CRASH, SNAPSHOT], sui
 
 def is_refused(edition, test):
     try:
-        left_out.refuse_lacking(edition, test, SCHEDULE)
+        left_out.refuse_lacking(edition, test)
     except RunFailed as error:
         return error.verdict is Verdict.NOT_APPLICABLE
     return False
@@ -52,4 +52,4 @@ def test_an_app_of_two_servers_gets_no_test_of_three():
     kept, line = left_out.runnable_tests(edition, TESTS[:1])
     assert (kept, "exactly 2 servers" in line) == ([], True)
     with pytest.raises(RunFailed, match="this test has 3 servers, but the app always has 2"):
-        left_out.refuse_lacking(edition, TESTS[0], SCHEDULE)
+        left_out.refuse_lacking(edition, TESTS[0])

@@ -49,7 +49,7 @@ def test_an_answer_that_comes_soon_is_not_worth_a_word(tmp_path: Path) -> None:
     """A message handed over, or a call between servers that hear each other: less than a millisecond."""
     result = run(wrong(tmp_path, (PUT, PUT_HELD)), test="TestBasicAgree2B")
     assert (told(tmp_path), result.warnings) == ([], ())
-    never_late = RunMode(schedule=1)  # under later schedules, some handlers do start late
+    never_late = RunMode(delays=False)  # with delays, some handlers do start late
     run(wrong(tmp_path, (CALL, HELD)), never_late, "TestInitialElection2A")
     assert told(tmp_path) == []
 

@@ -189,18 +189,16 @@ def test_the_last_line_has_all_processor_time_of_the_command(tmp_path, options):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("schedule", "least", "most"), [(2, 2_000, 4_000), (3, 500, 800)])
-def test_the_clients_of_churn_are_bounded_since_schedule_3(schedule, least, most):
+def test_the_clients_of_churn_are_bounded():
     request = RunRequest(
         suite=str(suites_dir() / "2C.yaml"),
         test="TestReliableChurn2C",
         implementation=str(impls_dir() / "reference"),
         seed=1,
         limits=Limits(),
-        mode=RunMode(schedule=schedule),
     )
 
-    assert least <= run_and_explain(request).commits <= most
+    assert 500 <= run_and_explain(request).commits <= 800
 
 
 @pytest.mark.parametrize(

@@ -36,7 +36,7 @@ OTHERS = "elected, nothing_runs_after_kill"
 @pytest.mark.slow
 def test_a_remark_is_told_once_and_fails_nothing(run, tmp_path):
     """The test goes on to its end, and the trace says when it was noticed."""
-    result = run("- sleep: 20s\n", HASTY, not_judged_by=OTHERS, schedule=2)
+    result = run("- sleep: 20s\n", HASTY, not_judged_by=OTHERS)
     (remark,) = result.remarks
     assert result.verdict is Verdict.PASSED
     assert result.lab_ns >= 20 * SECOND
@@ -44,12 +44,6 @@ def test_a_remark_is_told_once_and_fails_nothing(run, tmp_path):
     assert 2 * SECOND <= remark.at_ns < 2.3 * SECOND
     warnings = [event for event in read_trace(tmp_path / "trace.jsonl") if type(event) is Warned]
     assert warnings == [Warned(remark.at_ns, remark.summary)]
-
-
-def test_old_traces_repeat(run, tmp_path):
-    """What schedule 1 recorded knew of no remarks."""
-    assert run("- sleep: 5s\n", HASTY, not_judged_by=OTHERS, schedule=1).remarks
-    assert not any(type(event) is Warned for event in read_trace(tmp_path / "trace.jsonl"))
 
 
 def test_a_remark_can_be_a_failure(run):

@@ -14,7 +14,7 @@ def run(
     implementation: str,
     *,
     test: str = "TestPersist12C",
-    schedule: int = 2,
+    delays: bool = True,
     seed: int = 1,
     trace: Path | None = None,
 ):
@@ -24,7 +24,7 @@ def run(
         implementation=implementation,
         seed=seed,
         limits=Limits(),
-        mode=RunMode(schedule=schedule),
+        mode=RunMode(delays=delays),
         trace_file="" if trace is None else str(trace),
     )
     return run_and_explain(request)
@@ -100,10 +100,10 @@ def test_a_vote_that_may_be_unsaved_or_unread_is_not_called_unsaved(tmp_path):
     assert failure.advice.startswith("after a restart, voted_for must still be ")
 
 
-@pytest.mark.parametrize("schedule", [1, 2])
-def test_a_voter_that_saves_its_vote_passes(schedule):
+@pytest.mark.parametrize("delays", [False, True])
+def test_a_voter_that_saves_its_vote_passes(delays):
     """It refuses whoever else stands in that term."""
-    assert run("impls/reference", schedule=schedule).verdict is Verdict.PASSED
+    assert run("impls/reference", delays=delays).verdict is Verdict.PASSED
 
 
 def test_a_follower_that_saves_before_it_appends_is_convicted():
@@ -131,7 +131,7 @@ def with_numbers_as_votes(folder: Path, reply: str, yes: str, after_reading: str
 @pytest.mark.slow
 def test_a_vote_that_names_server_1_as_its_holder_is_no_yes_for_another(tmp_path):
     raft = with_numbers_as_votes(tmp_path, "-1 if self.voted_for is None else self.voted_for", "self._me")
-    results = [run(raft, test="TestPersist22C", schedule=3, seed=seed) for seed in range(1, 5)]
+    results = [run(raft, test="TestPersist22C", seed=seed) for seed in range(1, 5)]
     assert [result.reason for result in results] == [""] * 4
 
 

@@ -18,12 +18,9 @@ from raftkit.worlds.sandbox._zygote_client import Pipes, zygote_client
 SECRET = 3141592653589793238
 
 
-@pytest.mark.parametrize(
-    ("name", "schedule"),
-    [(f"{LEAST_SECRET_SEED - 1}/Test", 3), (f"{SECRET}/Test", 2), (f"{SECRET}/Test", 1), ("learning", 3)],
-)
-def test_small_seeds_and_old_schedules_keep_their_runs(name: str, schedule: int) -> None:
-    assert seed_for_servers(name, schedule) == name
+@pytest.mark.parametrize("name", [f"{LEAST_SECRET_SEED - 1}/Test", "learning"])
+def test_a_seed_that_is_no_secret_stays_as_it_is(name: str) -> None:
+    assert seed_for_servers(name) == name
 
 
 def test_each_world_gets_another_hash_of_a_large_seed() -> None:
@@ -58,7 +55,7 @@ def test_no_request_to_the_zygote_has_the_seed_and_isolation_keeps_the_run(
                 seed=SECRET,
                 limits=Limits(),
                 trace_file=str(folder / "trace.jsonl"),
-                mode=RunMode(isolate=isolate, apart=True, schedule=3),
+                mode=RunMode(isolate=isolate, apart=True),
             )
         )
 

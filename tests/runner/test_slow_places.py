@@ -116,11 +116,10 @@ def test_the_operations_that_are_places(runs, turn, operations):
     ],
     ids=["timed out", "released by another thread"],
 )
-@pytest.mark.parametrize("schedule", [4, 5])
-def test_a_lock_that_a_thread_does_not_hold_leaves_it_its_gaps(runs, before, schedule):
+def test_a_lock_that_a_thread_does_not_hold_leaves_it_its_gaps(runs, before):
     source = raft(f"busy = threading.Lock(); {before}\n{GAP}")
-    held = pauses(runs(source, seeds=range(1, 9), schedule=schedule))
-    assert any(each.is_in_gap for each in held if each.operation == "lock") == (schedule == 5)
+    held = pauses(runs(source, seeds=range(1, 9)))
+    assert any(each.is_in_gap for each in held if each.operation == "lock")
 
 
 @pytest.mark.slow
@@ -183,7 +182,7 @@ def test_isolation_keeps_the_pauses(runs):
     )
 
 
-@pytest.mark.parametrize("options", [{"schedule": 3}, {"switch": "false"}])
+@pytest.mark.parametrize("options", [{"delays": False}, {"switch": "false"}])
 def test_there_are_none_where_they_are_off(runs, options):
     assert pauses(runs(raft(GAP), seeds=range(1, 9), **options)) == []
 
@@ -246,7 +245,7 @@ def test_a_killed_raft_that_keeps_its_lock_fails(runs):
     source = raft() + "        self.mu.acquire()\n"
     ((result, _),) = runs(source, seeds=[1])
     assert result.failure.kind == "LockedAfterKill"
-    assert [result.verdict for result, _ in runs(source, seeds=[1], schedule=3)] == [Verdict.PASSED]
+    assert [result.verdict for result, _ in runs(source, seeds=[1], delays=False)] == [Verdict.PASSED]
 
 
 @pytest.mark.parametrize(("at_kill", "remarks"), [("del self.mu", ["RaisesAfterKill"]), ("pass", [])])
@@ -360,7 +359,7 @@ class Raft:
     ("call", "mode", "is_held"),
     [
         ('self.peer.call("ping", 1)', {}, True),
-        ('self.peer.call("ping", 1)', {"schedule": 7}, False),
+        ('self.peer.call("ping", 1)', {"holds_calls": False}, False),
         ('with self.mu: self.peer.call("ping", 1)', {}, False),
     ],
 )

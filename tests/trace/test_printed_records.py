@@ -20,8 +20,3 @@ from raftkit.trace.log_lines import level_of, line_text, printed_line
 def test_a_field_replaces_neither_and_is_kept(printed: str, text: str) -> None:
     event = printed_line(0, 0, printed)
     assert (event.text, level_of(event), line_text(event)) == ("own", "error", text)
-
-
-def test_under_earlier_schedules_the_last_key_counts() -> None:
-    event = printed_line(0, 0, '{"level":"ERROR","msg":"own","msg":"mine"}', keeps_own_level=False)
-    assert (event.text, event.fields) == ("mine", {"level": "error"})

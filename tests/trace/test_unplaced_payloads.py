@@ -14,8 +14,8 @@ PAPERS = {
 }
 
 
-def last_index(schedule=8, **more):
-    call = read_request(RpcSent(0, 1, 0, 1, "AppendEntries", 0, PAPERS | more), schedule)
+def last_index(**more):
+    call = read_request(RpcSent(0, 1, 0, 1, "AppendEntries", 0, PAPERS | more))
     assert call.leadership == (0, 2)
     return call.last_index
 
@@ -36,7 +36,6 @@ def last_index(schedule=8, **more):
 )
 def test_entries_behind_unplaced_bytes_have_no_index(more):
     assert last_index(**more) is None
-    assert last_index(schedule=7, **more) == 1
 
 
 @pytest.mark.parametrize(

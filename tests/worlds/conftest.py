@@ -50,7 +50,7 @@ class Hand:
     def __init__(
         self, path: Path, seed: str = "7", instrument: Instrumentation = Instrumentation.BUDGET
     ) -> None:
-        self.world = InlineWorld(locate(str(path)), seed, instrument=instrument, schedule=1)
+        self.world = InlineWorld(locate(str(path)), seed, instrument=instrument, delays=False)
         self.said: list[Any] = []
         self._call = 1_000
         self._incarnation = 0

@@ -334,7 +334,7 @@ def test_any_value_in_any_field_comes_out_equal_and_of_the_same_types(types: Wor
     with types.space.present():
         back, packed = travel(types, "Everything", value)
         assert _all_same(back, value)
-        view_of(packed, value, schedule=2)  # never raises
+        view_of(packed, value)  # never raises
 
 
 def _all_same(left: Any, right: Any) -> bool:
@@ -387,13 +387,13 @@ def test_views_show_what_was_pickled_and_nothing_of_what_was_not(types: World) -
     module = types.module
     with types.space.present():
         _, packed = travel(types, "Entry", module.Entry(1, "x"))
-        assert view_of(packed, None, schedule=2) == b""
+        assert view_of(packed, None) == b""
         value = module.Plain((1, module.Slim(2), {"lock": object()}))
         _, pickled = travel(types, None, module.Plain(1))
-        assert msgspec.msgpack.decode(view_of(pickled, value, schedule=2)) == {
+        assert msgspec.msgpack.decode(view_of(pickled, value)) == {
             "term": [1, {"term": 2, "command": None}, {"lock": "object"}]
         }
-        assert msgspec.msgpack.decode(view_of(pickled, {2**70: 1}, schedule=2)) == "(cannot be shown)"
+        assert msgspec.msgpack.decode(view_of(pickled, {2**70: 1})) == "(cannot be shown)"
 
 
 def test_what_is_decoded_shares_nothing_with_what_was_sent(types: World) -> None:
@@ -435,12 +435,11 @@ def test_enums_compare_by_identity_after_the_journey(types: World) -> None:
 
 
 def test_views_show_the_fields_of_named_tuples() -> None:
-    """Wherever they stand; the first schedule shows what it always has."""
+    """Wherever they stand."""
     value = Parcel([Pair(1, "x")], {"last": Pair(2, (3,))}, (4, 5))
     pickled = pickle.dumps(value, 5)
-    assert msgspec.msgpack.decode(view_of(pickled, value, schedule=2)) == {
+    assert msgspec.msgpack.decode(view_of(pickled, value)) == {
         "pairs": [{"term": 1, "command": "x"}],
         "more": {"last": {"term": 2, "command": [3]}},
         "rest": [4, 5],
     }
-    assert msgspec.msgpack.decode(view_of(pickled, value, schedule=1))["pairs"] == [[1, "x"]]

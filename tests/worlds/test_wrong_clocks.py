@@ -106,7 +106,7 @@ def test_timers_for_one_moment_go_off_before_a_message_could_arrive(tmp_path):
     """Though each server reads another time: Rafts whose time-outs are all equal must still split their votes."""
     path = tmp_path / "whole_seconds_raft.py"
     path.write_text(WHOLE_SECONDS)
-    world = InlineWorld(locate(str(path)), "seed", schedule=2)
+    world = InlineWorld(locate(str(path)), "seed")
     for server in range(3):
         world.send(CreateServer(1, server, 3, 1, b"", b""))
     told = []

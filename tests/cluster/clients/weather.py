@@ -54,7 +54,7 @@ def run(
     logs_of: type[AppliedLogs] = AppliedLogs,
 ) -> Ran:
     """Three clients on two keys, and the weather; then what they saw is judged."""
-    simulation = Simulation(InlineWorld(locate(str(implementation)), f"{seed}", schedule=1), f"{seed}")
+    simulation = Simulation(InlineWorld(locate(str(implementation)), f"{seed}", delays=False), f"{seed}")
     trace, events = Trace(), list[Event]()
     trace.subscribe(events.append)
     shape = ClusterOptions(servers=servers, unreliable=unreliable)

@@ -62,14 +62,7 @@ def test_nobody_is_asked_while_names_tell() -> None:
     names.request("pre_vote", {"x": 1})
 
 
-@pytest.mark.parametrize(
-    ("names", "found"),
-    [(NameTranslator(), (None, None)), (NameTranslator({}.get), (MessageKind.APPEND_ENTRIES, 3))],
-    ids=["first", "later"],
-)
-def test_faults_of_the_first_schedule_find_what_they_always_found(
-    names: NameTranslator, found: tuple[MessageKind | None, int | None]
-) -> None:
-    """Names that were learned later would change what it repeats."""
-    assert names.aims("AE", {"LeaderTerm": 3}) == found
+def test_faults_find_a_message_by_any_known_name() -> None:
+    names = NameTranslator()
+    assert names.aims("AE", {"LeaderTerm": 3}) == (MessageKind.APPEND_ENTRIES, 3)
     assert names.aims("Raft.AppendEntries", {"Term": 3}) == (MessageKind.APPEND_ENTRIES, 3)

@@ -37,7 +37,7 @@ pytestmark = pytest.mark.slow
 
 REQUEST = RunRequest(
     suite="", test="TestExplored", implementation=locate("reference", impls=impls_dir()).spec, seed=1,
-    limits=Limits(), mode=RunMode(schedule=1),  # as `explore` has it
+    limits=Limits(),
 )  # fmt: skip
 
 

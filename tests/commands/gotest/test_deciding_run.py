@@ -74,7 +74,6 @@ CASES = {
     "a checked pass": (CHECKED, {}, {}, "taps", None),
     "a broken rule": (CHECKED, {}, {"taps": RULE | STEPS}, "taps", "VotedTwice"),
     "a wrong step": (CHECKED, {}, {"taps": STEPS}, "taps", WRONG_STEP),
-    "a wrong step in an old schedule": (RunMode(checks_rules=True, schedule=5), {}, {"taps": STEPS}, "taps", None),
     "a failure that taps have caused": (CHECKED, {"taps": LATE}, {}, "taps plain", None),
     "taps that end a run at once": (CHECKED, {"taps": LATE}, {"taps": {"has_messages": False}}, "taps plain", "HarnessFault"),
     "a pass whose messages cannot be read": (CHECKED, {}, {"taps": {"has_messages": False}}, "taps", None),

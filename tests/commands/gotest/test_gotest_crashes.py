@@ -8,8 +8,6 @@ import pytest
 from packages import LAB, needs_go
 from raftkit_command import run_raftkit
 
-from raftkit.model.harshness import SEEDS_FOR_CRASHES
-
 pytestmark = [needs_go, pytest.mark.slow]
 
 MISTAKES = """package raft
@@ -139,7 +137,7 @@ def gotest(folder, *arguments):
 
 @pytest.mark.nightly
 def test_kill_meets_a_busy_server_and_an_earlier_request_its_successor(lab, tmp_path):
-    arguments = "-k", "BusyCrash", "--impl", lab, "--seed", SEEDS_FOR_CRASHES[0]
+    arguments = "-k", "BusyCrash", "--impl", lab, "--seed", 10**12
     assert gotest(tmp_path, *arguments)[0].returncode == 0
     _, report = gotest(tmp_path, *arguments, "--condition", "crashes")
     failures = {test["id"]: test["failure"] for test in report["tests"] if test["verdict"] != "passed"}

@@ -149,7 +149,7 @@ def test_raftkit_test_shows_a_blocked_applier_beside_the_handler(tmp_path):
 def test_an_applier_that_waits_for_the_lock_of_its_service_is_shown_with_the_holder(tmp_path, command):
     unlock = "\tkv.mu.Unlock()\n\tfor now"
     make_lab(tmp_path, ("kvraft/server.go", unlock, f"\tdefer {unlock.lstrip()}"))
-    screen = run_raftkit(*command, "--seed", "1", "--schedule", "3", cwd=tmp_path, timeout=300).stdout
+    screen = run_raftkit(*command, "--seed", "1", cwd=tmp_path, timeout=300).stdout
     assert re.search(r"in apply \[Mutex.Lock\]\n(.*\n)? +└ Submit holds kv.mu, and waits in a select", screen)
 
 

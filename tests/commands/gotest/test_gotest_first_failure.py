@@ -43,7 +43,7 @@ def test_all_open_the_failure_of_the_last_screen(edits, tests, tmp_path, monkeyp
         Path(file).write_text(Path(file).read_text().replace(old, new))
     pages = []
     monkeypatch.setattr(LivePage, "show", lambda _, state: pages.append(state))
-    assert run(["gotest", *tests, "--seed", "1", "-j", "1", "--schedule", "3", "--page"]) == 1
+    assert run(["gotest", *tests, "--seed", "1", "-j", "1", "--page"]) == 1
     shown = re.findall(r"repeat +raftkit gotest (\w+)", capsys.readouterr().out)[-1]
 
     assert (pages[-1].done, pages[-1].failed) == (2, 2)
@@ -57,14 +57,10 @@ def test_all_open_the_failure_of_the_last_screen(edits, tests, tmp_path, monkeyp
     assert f"/{shown}-1/" in run_raftkit("timeline").stdout
 
 
-@pytest.mark.parametrize(("schedule", "shown"), [("7", "TestC"), ("8", "TestD")])
-def test_the_last_screen_shows_a_kept_failure_and_names_a_folder_of_the_users_choice(
-    tmp_path, schedule, shown
-):
-    """Schedule 7 keeps three folders by their names, and so not that of the first test."""
+def test_the_last_screen_shows_a_kept_failure_and_names_a_folder_of_the_users_choice(tmp_path):
     tests = "".join(f"func Test{name}(t *testing.T) {{ fail(t) }}\n" for name in "DCBA")
     make_package(tmp_path, tests + 'func fail(t *testing.T) { t.Fatal("no") }\n')
-    printed = gotest(tmp_path, "--keep", "few", "-o", "out", "-j", "1", "--schedule", schedule).stdout
-    assert re.findall(r"repeat +raftkit gotest (\w+)", printed)[-1] == shown
+    printed = gotest(tmp_path, "--keep", "few", "-o", "out", "-j", "1").stdout
+    assert re.findall(r"repeat +raftkit gotest (\w+)", printed)[-1] == "TestD"
     assert "`raftkit why out/Test" in printed
-    assert run_raftkit("why", "out", cwd=tmp_path).stdout.startswith(f"{shown} ")
+    assert run_raftkit("why", "out", cwd=tmp_path).stdout.startswith("TestD ")

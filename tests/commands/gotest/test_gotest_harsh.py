@@ -179,20 +179,19 @@ def test_a_run_fails_only_for_what_slowness_cannot_excuse(package):
     }
 
 
-@pytest.mark.parametrize("other", ["--real", "--calm", "--schedule=3"])
+@pytest.mark.parametrize("other", ["--real", "--calm"])
 def test_options_that_rule_it_out_are_refused(package, other):
     done = gotest(package, "--harsh", other)
     assert (done.returncode, "--harsh" in done.stderr) == (4, True)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("schedule", "dates", "has_it"), [("3", 1, "false"), ("4", 4, "true")])
-def test_schedule_4_has_more_of_a_real_machine(package, schedule, dates, has_it):
-    said = found(run(package, "gotest", "-k", "Real", "-n", "4", "--schedule", schedule)[1], "variant")
+def test_a_run_has_the_dates_and_the_lateness_of_a_real_machine(package):
+    said = found(run(package, "gotest", "-k", "Real", "-n", "4")[1], "variant")
     assert (len(said["TestRealDate"]), said["TestRealCalls"], said["TestRealTimers"]) == (
-        dates,
-        {has_it},
-        {has_it},
+        4,
+        {"true"},
+        {"true"},
     )
 
 
@@ -261,10 +260,9 @@ func TestCrash(t *testing.T) {
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("schedule", "kind"), [("3", "TestFailed"), ("4", None)])
-def test_late_goroutines_catch_up_before_a_crash(tmp_path, schedule, kind):
+def test_late_goroutines_catch_up_before_a_crash(tmp_path):
     make_package(tmp_path, CRASH, "testing time 6.824/labrpc")
     (tmp_path / "src/raft/raft.go").write_text(RAFT)
     (tmp_path / "src/labrpc").mkdir()
     (tmp_path / "src/labrpc/labrpc.go").write_text(NETWORK)
-    assert found(run(tmp_path, "gotest", "-n", "30", "--schedule", schedule)[1]) == {"TestCrash": {kind}}
+    assert found(run(tmp_path, "gotest", "-n", "30")[1]) == {"TestCrash": {None}}

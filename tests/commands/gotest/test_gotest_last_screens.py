@@ -72,7 +72,7 @@ func (rf *Raft) listener() {
 	}
 }
 """
-ONCE = ("--seed", "1", "-j", "1", "--schedule", "3")
+ONCE = ("--seed", "1", "-j", "1")
 
 
 @pytest.fixture(scope="module")

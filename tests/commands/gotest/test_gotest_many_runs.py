@@ -117,9 +117,8 @@ def test_an_unfinished_search_is_a_remark(lab: Path) -> None:
 
 
 def test_the_total_limit_counts_the_tests_of_each_seed_in_order(lab: Path) -> None:
-    done, found = report(lab, "kvraft", "3A", "3B", "-n", "2", "--total-limit", "1.5s", "--schedule", "2")
+    done, found = report(lab, "kvraft", "3A", "3B", "-n", "2", "--total-limit", "1.5s")
     assert [test["verdict"] for test in found["tests"]] == ["passed", "timed_out", "not_run"] * 2
-    assert found["tests"][0]["repeat"].count("--schedule=2") == 1
     assert "to continue" not in done.stdout
 
 

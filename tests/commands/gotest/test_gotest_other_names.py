@@ -30,7 +30,7 @@ MISREAD = {
 @pytest.mark.parametrize("what", MISREAD)
 def test_what_the_taps_cannot_see_is_left_out_and_named(what):
     run = [taps.Unseen(0, what, "it has another name"), *MISREAD[what]]
-    assert objection(tapped(*run[1:])) == objection(tapped(*run, schedule=5)) is not None
+    assert objection(tapped(*run[1:])) is not None
     assert objection(tapped(*run)) is None
     assert "it has another name, so raftkit skips the check" in tapped(*run).judge_groups().blind_spot
 

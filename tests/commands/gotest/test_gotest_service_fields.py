@@ -26,7 +26,7 @@ def lab(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def failed(lab):
-    return results(lab, "shardkv", "--test-limit", "15s", "--seed", "1", "--schedule", "3", "-j", "1")
+    return results(lab, "shardkv", "--test-limit", "15s", "--seed", "1", "-j", "1")
 
 
 @pytest.mark.nightly

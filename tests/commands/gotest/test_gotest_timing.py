@@ -1,4 +1,4 @@
-"""From schedule 3 on, messages and loops take virtual time: no correct lab fails by it, and no test gets weaker."""
+"""Messages and loops take virtual time: no correct lab fails by it, and no test gets weaker."""
 
 import re
 import shutil
@@ -40,16 +40,16 @@ class Service:
         return {name: int(number) for name, number in re.findall(r"^(\w+)=(\d+)$", text, re.MULTILINE)}
 
 
-def build(folder: Path, schedule: int) -> Service:
+def build(folder: Path) -> Service:
     root = shutil.copytree(HERE / "kv_lab" / "src", folder.resolve() / "src")
     package = Package(shutil.copytree(HERE / "timing_package", root / "service"), root, "6.824/service")
-    program = build_tests(package, RunMode(schedule=schedule), folder)
+    program = build_tests(package, RunMode(), folder)
     return Service(GoTestProgram(program, Clock.VIRTUAL, LIMITS), root)
 
 
 @pytest.fixture(scope="module")
 def service(tmp_path_factory: pytest.TempPathFactory) -> Service:
-    return build(tmp_path_factory.mktemp("timing"), schedule=3)
+    return build(tmp_path_factory.mktemp("timing"))
 
 
 @pytest.mark.parametrize(
@@ -140,12 +140,6 @@ def test_collecting_garbage_does_not_change_a_run(service: Service, monkeypatch:
     much = service.figures("TestGarbage")
     assert much["collections"] > little["collections"] + 3
     assert much["order"] == little["order"]
-
-
-def test_under_schedule_2_nothing_takes_time(tmp_path: Path) -> None:
-    old = build(tmp_path, schedule=2)
-    assert old.figures("TestLateStarts") == {"late": 0}
-    assert old.figures("TestMemManyClients") == {"call_us": 0}
 
 
 @pytest.mark.nightly

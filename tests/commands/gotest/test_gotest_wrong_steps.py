@@ -79,7 +79,7 @@ def test_what_a_killed_raft_applies_to_its_successors_log_is_the_cause(tmp_path)
     )
 
 
-def test_the_trace_of_a_finding_ends_soon_after_its_step_unless_its_schedule_is_older(tmp_path):
+def test_the_trace_of_a_finding_ends_soon_after_its_step(tmp_path):
     lab = shutil.copytree(LAB, tmp_path / "lab")
     edit(lab, "raft/election.go", "rf.role = leader", "rf.role = leader\nrf.votedFor = -1\nrf.persist()")
 
@@ -95,5 +95,3 @@ def test_the_trace_of_a_finding_ends_soon_after_its_step_unless_its_schedule_is_
     assert seconds_after_step(finding) < 1.1
     assert "\nREPEATED" in run_raftkit("replay", "hunt", cwd=lab).stdout
     assert "The recording ends at" in run_raftkit("why", "hunt", "--field", "votedFor", cwd=lab).stdout
-    run_raftkit(*test, "--oracles", "all", "--schedule", "6", "-o", "old", cwd=lab)
-    assert seconds_after_step(lab / "old/TestReElection2A-1") > 2

@@ -7,7 +7,7 @@ import pytest
 
 from raftkit.cluster.network import NameTranslator
 from raftkit.course.complaints import OWN_CHECK
-from raftkit.model import SCHEDULE, SECOND, Failure, Limits, Result, RunMode, Verdict
+from raftkit.model import SECOND, Failure, Limits, Result, RunMode, Verdict
 from raftkit.report.failure.short_failure import cause_of
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.notes import SHARED_FILE, TAPS_AT
@@ -24,10 +24,9 @@ def making(number):
     return taps.Making(0, number, number % 3, [10 * number + peer for peer in range(3)], 0, 0, 0)
 
 
-def tapped(*run, schedule=SCHEDULE, is_loose=False, has_service=False, rerun=lambda **_: []):
+def tapped(*run, is_loose=False, has_service=False, rerun=lambda **_: []):
     setting = Setting(
         result=Result(id="T", part="", title="", verdict=Verdict.PASSED, seed=1),
-        schedule=schedule,
         has_service=has_service,
         is_loose=is_loose,
         names=NameTranslator,
@@ -60,15 +59,14 @@ KILLED = [*election(1, 0, 1), taps.Stopped(0, 0)]
 
 
 @pytest.mark.parametrize(
-    ("schedule", "arrives", "end", "kind"),
+    ("arrives", "end", "kind"),
     [
-        (SCHEDULE, True, RpcAnswered, None),
-        (SCHEDULE, False, RpcFailed, "ElectedWithoutMajority"),
-        (4, True, RpcFailed, None),
+        (True, RpcAnswered, None),
+        (False, RpcFailed, "ElectedWithoutMajority"),
     ],
 )
-def test_the_vote_of_a_killed_raft_counts_if_it_arrives(schedule, arrives, end, kind):
-    run = tapped(*KILLED, *election(2, 1, 0, arrives=arrives), schedule=schedule)
+def test_the_vote_of_a_killed_raft_counts_if_it_arrives(arrives, end, kind):
+    run = tapped(*KILLED, *election(2, 1, 0, arrives=arrives))
     last = [each for each in run.events() if isinstance(each, RpcAnswered | RpcFailed)][-1]
     assert (type(last), objection(run), run.judge_groups().blind_spot) == (end, kind, "")
 
@@ -157,26 +155,22 @@ UNELECTED = taps.GetStateReturned(0, 2, 9, True)
 
 
 @pytest.mark.parametrize(
-    ("deeds", "schedule", "is_blind"),
+    ("deeds", "is_blind"),
     [
-        pytest.param(election(2, 0, 1), SCHEDULE, False, id="asks-for-votes"),
-        pytest.param(heartbeat(7, 1, 0, 1), SCHEDULE, False, id="repeats-itself"),
-        pytest.param([*election(2, 0, 1), *heartbeat(7, 2, 0, 1)], SCHEDULE, True, id="wins"),
-        pytest.param(heartbeat(7, 1, 0, 1, commit=2), SCHEDULE, True, id="commits-alone"),
-        pytest.param(
-            [*replicated(6, 1, 0, 1), *heartbeat(7, 1, 0, 1, commit=1)], SCHEDULE, False, id="commits"
-        ),
+        pytest.param(election(2, 0, 1), False, id="asks-for-votes"),
+        pytest.param(heartbeat(7, 1, 0, 1), False, id="repeats-itself"),
+        pytest.param([*election(2, 0, 1), *heartbeat(7, 2, 0, 1)], True, id="wins"),
+        pytest.param(heartbeat(7, 1, 0, 1, commit=2), True, id="commits-alone"),
+        pytest.param([*replicated(6, 1, 0, 1), *heartbeat(7, 1, 0, 1, commit=1)], False, id="commits"),
         pytest.param(
             [taps.StartReturned(0, 0, 0, 5, 1, 1, True), *replicated(6, 1, 0, 1)],
-            SCHEDULE,
             True,
             id="unsaved-entry",
         ),
-        pytest.param(election(2, 0, 1), 5, True, id="recorded-earlier"),
     ],
 )
-def test_the_checks_go_on_unless_a_killed_raft_achieves_something(deeds, schedule, is_blind):
-    run = tapped(*KILLED, *deeds, making(3), UNELECTED, schedule=schedule)
+def test_the_checks_go_on_unless_a_killed_raft_achieves_something(deeds, is_blind):
+    run = tapped(*KILLED, *deeds, making(3), UNELECTED)
     judged = run.judge_groups()
     assert [each.source for each in run.events() if type(each) is RpcSent][:2] == [0, 0]
     assert objection(run) == (None if is_blind else "ElectedWithoutMajority")
@@ -257,11 +251,8 @@ def test_what_a_killed_raft_applies_is_the_cause_only_of_a_complaint_about_it(
     assert (failure.explanation.cause == "applied_after_kill") is is_cause
 
 
-@pytest.mark.parametrize(("schedule", "count"), [(SCHEDULE, 1), (5, 0)])
-def test_older_traces_lack_what_a_killed_raft_applies(schedule, count):
-    assert [*map(type, tapped(*KILLED, LATE_APPLY, schedule=schedule).events())].count(
-        AppliedAfterKill
-    ) == count
+def test_the_trace_has_what_a_killed_raft_applies():
+    assert [*map(type, tapped(*KILLED, LATE_APPLY).events())].count(AppliedAfterKill) == 1
 
 
 @pytest.mark.parametrize("written", [b"", b"\0\0\0\x09\xdd\0\0\0\x01nonsense!"], ids=["none", "forged"])
@@ -318,9 +309,8 @@ def test_a_service_must_not_skip_a_command(before, kind, is_blind):
     assert (objection(run), bool(run.judge_groups().blind_spot)) == (kind, is_blind)
 
 
-@pytest.mark.parametrize(("schedule", "kind"), [(SCHEDULE, "ElectedWithoutMajority"), (8, None)])
-def test_an_unreadable_kind_of_message_does_not_silence_the_check_of_votes(schedule, kind):
+def test_an_unreadable_kind_of_message_does_not_silence_the_check_of_votes():
     unreadable = msgspec.Raw(msgspec.msgpack.encode({"Epoch": 1}))
     request = taps.Sent(0, 9, 0, 0, 1, "Raft.AppendEntries", unreadable)
-    run = tapped(*election(1, 0, 1), request, *election(2, 1, 2, arrives=False), schedule=schedule)
-    assert objection(run) == kind
+    run = tapped(*election(1, 0, 1), request, *election(2, 1, 2, arrives=False))
+    assert objection(run) == "ElectedWithoutMajority"

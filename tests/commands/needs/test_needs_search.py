@@ -13,9 +13,9 @@ from raftkit.commands.shrink.passes import is_valid
 from raftkit.commands.shrink.search import Candidate
 from raftkit.commands.shrink.size import servers_of
 from raftkit.commands.shrink.suite_tree import isolate_test, suite_text
-from raftkit.model import SCHEDULE, Failure, Limits, Result, Verdict, is_storm
+from raftkit.model import Failure, Limits, Result, Verdict, is_storm
 from raftkit.runner.request import RunRequest
-from raftkit.suite import find_tests, suites_dir
+from raftkit.suite import find_tests, load_suite, suites_dir
 from raftkit.suite._step import STEPS
 from raftkit.suite.steps import FaultStep
 
@@ -80,7 +80,7 @@ class Runner:
 def search(tmp_path):
     def run(bug, *, servers=4, jobs=1, events=100_000, kind="VotedTwice", is_like_course=True):
         (tmp_path / "suite.yaml").write_text(SUITE.format(servers=servers))
-        tree = isolate_test(tmp_path / "suite.yaml", "TestAll", SCHEDULE)
+        tree = isolate_test(load_suite(tmp_path / "suite.yaml").tests[0])
         request = RunRequest(suite="", test="TestAll", implementation="/mine.py", seed=SEED, limits=Limits())
         run.runner = Runner(bug, jobs)
         repeats = Repeats(
@@ -190,7 +190,7 @@ def storms():
 @pytest.mark.nightly
 def test_each_storm_stays_a_valid_test_without_each_of_its_ingredients():
     for test in storms():
-        tree = isolate_test(suites_dir() / f"{test.part}.yaml", test.id, SCHEDULE)
+        tree = isolate_test(test)
         present = ingredients_of(tree)
         lacking = [each for each in present if not each.is_in_course]
         for some in (present, lacking):

@@ -12,7 +12,6 @@ from shrink_fakes import SUITES, distinct_tests, failing, isolate_test, shrunk, 
 from raftkit.commands.shrink.passes import CUTS, is_smaller
 from raftkit.commands.shrink.size import NETWORKS, SERVICES, duration_text, faults_of, servers_of, steps_of
 from raftkit.commands.shrink.suite_tree import Quoted, Tree, nodes, suite_text, the_test, tree_of
-from raftkit.model import SCHEDULE
 from raftkit.runs.chaos import ChaosOptions, draw_suite
 from raftkit.suite import load_suite
 from raftkit.suite._model import NetworkKind, ServiceKind
@@ -72,7 +71,7 @@ def test_any_tree_that_is_written_reads_as_it_was(made: dict[str, Tree]) -> None
 @pytest.mark.sweep(by=["suite"])
 def test_most_cuts_of_a_test_are_smaller_suites(suite: Path, test: str) -> None:
     """Those that are none are left aside: an unknown variable, a field that is missing, a time that got no less."""
-    start = failing(isolate_test(suite, test, SCHEDULE), step="2")
+    start = failing(isolate_test(next(each for each in load_suite(suite).tests if each.id == test)), step="2")
     worth = [is_smaller(candidate, start) for cut in CUTS.values() for candidate in islice(cut(start), 4)]
     assert sum(worth) > 5
     assert sum(worth) > len(worth) / 4
@@ -85,8 +84,9 @@ def test_only_shared_steps_that_the_test_uses_are_kept(tmp_path: Path) -> None:
         "part: X\nshared:\n  a: {steps: [{use: b}]}\n  b: {steps: [check_one_leader]}\n  c: {steps: [check_no_leader]}\n"
         "tests:\n  T: {servers: 3, steps: [{use: a}]}\n  U: {servers: 3, steps: [check_one_leader]}\n"
     )
-    assert list(isolate_test(suite, "T", SCHEDULE)["shared"]) == ["a", "b"]
-    assert "shared" not in isolate_test(suite, "U", SCHEDULE)
+    with_shared, without_shared = load_suite(suite).tests
+    assert list(isolate_test(with_shared)["shared"]) == ["a", "b"]
+    assert "shared" not in isolate_test(without_shared)
 
 
 SMALL = """\

@@ -47,7 +47,7 @@ def plan(request: RunRequest) -> ReplayPlan:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("mode", [{}, {"apart": True}, {"preempt": True}, {"schedule": 1}], ids=str)
+@pytest.mark.parametrize("mode", [{}, {"apart": True}, {"preempt": True}, {"delays": False}], ids=str)
 def test_it_keeps_the_lines_before_and_follows_from_its_number(tmp_path: Path, mode: dict[str, int]) -> None:
     """And it leaves nothing behind for the next run of the process."""
     trace = tmp_path / "trace.jsonl"

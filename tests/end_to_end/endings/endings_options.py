@@ -8,13 +8,14 @@ DRAWN = {
 WITHOUT_EFFECT = {
     "It only chooses tests, as the drawn names do.": "-k -run --profile --no-storm",
     "It changes what happens within a run. The ending follows from that run's verdict, which a script stands for.": (
-        "--apart --preempt --race --calm --real --clock --clock-factor --disk --schedule --cpu-limit --memory-limit "
+        "--apart --preempt --race --calm --real --clock --clock-factor --disk --cpu-limit --memory-limit "
         "--check-determinism --no-held-calls"
     ),
     "It is --harsh, which is drawn, with another thing that makes the run hard.": "--condition",
     "It is -x, which is drawn, with a count of its own.": "--maxfail",
     "It is the old name of --fail-on-warnings, which is drawn.": "--fail-on-remarks",
     "It makes no run.": "--collect-only",
+    "It only refuses a command before its first run.": "--schedule",
     "It shapes the suite that chaos draws.": "--servers --workload --nemesis --without --parts --service",
     "It changes only what is shown or kept.": (
         "--quiet --verbose --color --durations --page --keep --archive --trace --log-level"

@@ -137,15 +137,6 @@ def test_the_level_changes_no_run(mode: RunMode, tmp_path: Path) -> None:
     assert usual.hidden_log_level == 20
 
 
-def test_a_schedule_without_records_warns_that_the_level_has_no_effect(tmp_path: Path) -> None:
-    write_lab(tmp_path, "log.info('info')")
-
-    result = run_lab(tmp_path, RunMode(schedule=7, log_level=10))
-
-    assert logged_texts(result) == []
-    assert ["--log-level has no effect" in warning for warning in result.warnings] == [True]
-
-
 # -- The commands
 
 

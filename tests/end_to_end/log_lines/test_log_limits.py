@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from harmless_edits import ROOT, events_of
 
-from raftkit.model import SCHEDULE, Limits, RunMode
+from raftkit.model import Limits
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.purpose import ForCheck
@@ -31,7 +31,7 @@ def with_prints(source: str, lines: int) -> str:
     return edited(source, TICK, f"{TICK}                for number in range({lines}): print(number)\n")
 
 
-def request_for(folder: Path, source: str, test: str, schedule: int = SCHEDULE) -> RunRequest:
+def request_for(folder: Path, source: str, test: str) -> RunRequest:
     folder.mkdir(exist_ok=True)
     (folder / "raft.py").write_text(source)
     return RunRequest(
@@ -40,21 +40,15 @@ def request_for(folder: Path, source: str, test: str, schedule: int = SCHEDULE) 
         implementation=str(folder / "raft.py"),
         seed=1,
         limits=Limits(),
-        mode=RunMode(schedule=schedule),
     )
 
 
-@pytest.mark.parametrize(("schedule", "kind"), [(SCHEDULE, "CommittedWithoutMajority"), (8, None)])
-def test_prints_do_not_end_the_run_that_learns_names(tmp_path: Path, schedule: int, kind: str | None) -> None:
-    """Under schedule 8 they still do: a recorded run must repeat with the names that it had."""
+def test_prints_do_not_end_the_run_that_learns_names(tmp_path: Path) -> None:
     source = RAFT.replace("Success", "Outcome")
     source = edited(source, "if count > len(self.peers) // 2 and", "if count >= 2 and")
-    request = request_for(tmp_path, with_prints(source, 100), "TestUnreliableAgree2C", schedule)
+    request = request_for(tmp_path, with_prints(source, 100), "TestUnreliableAgree2C")
     result = run_and_explain(request)
-    if kind is None:
-        assert result.not_judged
-    else:
-        assert (result.failure.kind, result.not_judged) == (kind, ())
+    assert (result.failure.kind, result.not_judged) == ("CommittedWithoutMajority", ())
 
 
 def test_prints_shorten_no_checked_run_and_add_no_work(tmp_path: Path) -> None:

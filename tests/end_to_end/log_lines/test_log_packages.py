@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from harmless_edits import ROOT, events_of
 
-from raftkit.model import SCHEDULE, Limits, RunMode, Verdict
+from raftkit.model import Limits, RunMode, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
 
@@ -93,7 +93,7 @@ def installed_packages(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Non
     sys.path.remove(str(folder))
 
 
-def run(folder: Path, set_up: str, line: str, way: str = "plain", schedule: int = SCHEDULE) -> list[str]:
+def run(folder: Path, set_up: str, line: str, way: str = "plain") -> list[str]:
     """Run a Raft with a line in a handler, and return its trace without the log lines."""
     source = RAFT.replace("import pickle\n", f"import pickle\n{set_up}\n")
     (folder / "raft.py").write_text(source.replace(HANDLER, f"        {line}\n{HANDLER}"))
@@ -105,7 +105,7 @@ def run(folder: Path, set_up: str, line: str, way: str = "plain", schedule: int 
         seed=1,
         limits=Limits(),
         trace_file=str(folder / "trace.jsonl"),
-        mode=RunMode(race=way == "race", schedule=schedule),
+        mode=RunMode(race=way == "race"),
     )
     result = run_and_explain(request)
     assert result.verdict is Verdict.PASSED, result.failure
@@ -123,8 +123,3 @@ def test_a_line_of_a_package_changes_no_run(tmp_path: Path, package: str, way: s
 def test_the_code_of_another_package_still_takes_time(tmp_path: Path, package: str) -> None:
     set_up = f"import {package}\nprinter = {package}.Printer()"
     assert run(tmp_path, set_up, "printer.show('marker')") != run(tmp_path, set_up, "# nothing")
-
-
-def test_a_run_of_schedule_8_is_still_changed(tmp_path: Path) -> None:
-    set_up, line = LINES["loguru"]
-    assert run(tmp_path, set_up, line, schedule=8) != run(tmp_path, set_up, "# nothing", schedule=8)

@@ -78,11 +78,10 @@ def test_a_missing_part_is_not_applicable(tmp_path: Path, test: str, kind: str) 
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("schedule", "verdict"), [(4, Verdict.NOT_APPLICABLE), (5, Verdict.PASSED)])
-def test_a_lossy_network_needs_no_saving(tmp_path: Path, schedule: int, verdict: Verdict) -> None:
+def test_a_lossy_network_needs_no_saving(tmp_path: Path) -> None:
     file = new(tmp_path, "python", DECLARE["python"], ("self.wal.append", "slice"))
     for test in ("TestUnreliableAgree2C", "TestFigure8Unreliable2C"):
-        assert result_of(file, test, RunMode(schedule=schedule)).verdict is verdict
+        assert result_of(file, test, RunMode()).verdict is Verdict.PASSED
 
 
 @pytest.mark.slow

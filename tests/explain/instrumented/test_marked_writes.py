@@ -6,14 +6,14 @@ import pytest
 from named_writes import check_report
 from watching import finished_skeleton, go_lab, last_screen, watch
 
-from raftkit.model import SCHEDULE, SECOND, Code, Failure, Limits, SourceLine
+from raftkit.model import SECOND, Code, Failure, Limits, SourceLine
 from raftkit.report.failure.crash_rows import own_frames
 
 pytestmark = pytest.mark.slow
 
 
 def explain_skeleton(folder: Path, test: str, *edits: tuple[str, str]) -> Failure:
-    run = watch(finished_skeleton(folder, *edits), test, folder, schedule=SCHEDULE)
+    run = watch(finished_skeleton(folder, *edits), test, folder)
     failure = run.blamed()
     assert [claim for claim in check_report(failure, run.recording) if claim.fault] == []
     return failure
@@ -54,7 +54,7 @@ def test_a_lowering_is_marked_and_not_the_increment_after_it(tmp_path: Path) -> 
         ("go rf.applier(applyCh)", "go rf.feed(applyCh)"),
         ("// applier hands", APPLIER_THAT_GOES_BACK + "// applier hands"),
     )
-    run = watch(lab, "2D::TestSnapshotBasic2D", tmp_path, schedule=SCHEDULE)
+    run = watch(lab, "2D::TestSnapshotBasic2D", tmp_path)
     failure = run.blamed()
     line = marked_line(failure.code)
     assert line.text.strip() == "rf.lastApplied = rf.log.base()"
@@ -85,7 +85,7 @@ def test_the_shortest_excerpt_of_a_cut_has_the_call_and_the_write(tmp_path: Path
 
 def test_a_commit_of_an_old_term_shows_the_loop_that_chose_it(tmp_path: Path) -> None:
     counts_old_entries = (" && rf.log.term(n) == rf.currentTerm; n--", "; n--")
-    run = watch(go_lab(tmp_path, counts_old_entries), "TestShortStorm", tmp_path, schedule=SCHEDULE)
+    run = watch(go_lab(tmp_path, counts_old_entries), "TestShortStorm", tmp_path)
     failure = run.blamed()
     assert (failure.kind, failure.code.function) == ("CommittedOldTerm", "commitUpTo")
     assert "rf.commitUpTo(n)" in last_screen(run.result, failure)
@@ -114,7 +114,7 @@ def test_a_candidates_missing_save_is_not_placed_in_the_constructor(tmp_path: Pa
         ("\tdead      int32\n", "\tdead      int32\n\tunused    chan bool\n"),
         ("\tgo rf.ticker()\n", "\tgo rf.ticker()\n\tgo func() { <-rf.unused }()\n"),
     )
-    failure = watch(lab, "2C::TestFigure82C", tmp_path, schedule=SCHEDULE).blamed()
+    failure = watch(lab, "2C::TestFigure82C", tmp_path).blamed()
     assert (failure.kind, failure.code.function) == ("TermNotSaved", "startElection")
 
 
@@ -148,22 +148,16 @@ tests:
 """
 
 
-def watch_own_suite(folder: Path, test: str, schedule: int = SCHEDULE) -> Failure:
+def watch_own_suite(folder: Path, test: str) -> Failure:
     (folder / "own.yaml").write_text(OLD_LEADER_SUITE)
     limits = Limits(test_ns=2 * SECOND)
-    return watch(
-        finished_skeleton(folder), f"{folder}/own::{test}", folder, limits=limits, schedule=schedule
-    ).blamed()
+    return watch(finished_skeleton(folder), f"{folder}/own::{test}", folder, limits=limits).blamed()
 
 
 def test_an_unexpected_leader_is_not_blamed_on_its_election(tmp_path: Path) -> None:
     failure = watch_own_suite(tmp_path, "TestNoLeader")
     assert (failure.kind, failure.code) == ("UnexpectedLeader", None)
     assert "majority" not in failure.summary
-
-
-def test_an_earlier_schedule_keeps_the_summary_that_its_traces_end_with(tmp_path: Path) -> None:
-    assert watch_own_suite(tmp_path, "TestNoLeader", schedule=8).summary.endswith("leads without a majority")
 
 
 def test_a_test_that_sleeps_past_its_limit_gets_no_line(tmp_path: Path) -> None:
@@ -189,6 +183,6 @@ def test_a_missing_reply_comes_from_its_call_and_not_from_the_request(tmp_path: 
 
 def test_a_list_of_a_leader_that_a_follower_uses_is_not_missing_in_the_constructor(tmp_path: Path) -> None:
     lab = go_lab(tmp_path, ("rf.role != leader || rf.killed()", "rf.killed()"))
-    failure = watch(lab, "TestSnapshot", tmp_path, schedule=SCHEDULE).blamed()
+    failure = watch(lab, "TestSnapshot", tmp_path).blamed()
     assert "had not yet run lead" in named_step(failure)
     assert "Make" not in {line.function for line in failure.code.excerpt}

@@ -171,7 +171,7 @@ def test_a_send_that_a_slow_place_holds_is_not_taken_for_the_one_that_overtakes_
         ("\tdead      int32", "\tdead      int32\n\tout       chan ApplyMsg"),
         ("votedFor: -1,", "votedFor: -1, out: applyCh,"),
     )
-    failure = watch(lab, "swarm::TestAimedSnapshots1", tmp_path, schedule=5).blamed()
+    failure = watch(lab, "swarm::TestAimedSnapshots1", tmp_path).blamed()
     assert (marked(failure), failure.code.pattern) == (
         "rf.out <- message",
         BugPattern.SNAPSHOT_SENT_BY_HANDLER,
@@ -180,14 +180,14 @@ def test_a_send_that_a_slow_place_holds_is_not_taken_for_the_one_that_overtakes_
 
 def test_an_old_request_with_a_new_term_is_blamed_on_that_term(tmp_path: Path) -> None:
     mutant = impls_dir() / "mutants" / "retries_in_a_later_term.py"
-    failure = watch(mutant, "storm::TestMinorityStorm", tmp_path, schedule=5).blamed()
+    failure = watch(mutant, "storm::TestMinorityStorm", tmp_path).blamed()
     assert (marked(failure), failure.advice) == ("args.term = self.current_term", remedies.BUILD_AS_LEADER)
 
 
 @pytest.mark.nightly
 def test_a_wrong_write_that_a_crash_is_computed_from_is_its_hint(tmp_path: Path) -> None:
     mutant = impls_dir() / "mutants" / "takes_in_a_match_without_a_lock.py"
-    failure = watch(mutant, "chaos/late::TestOldAcknowledgementChaos", tmp_path, schedule=5).blamed()
+    failure = watch(mutant, "chaos/late::TestOldAcknowledgementChaos", tmp_path).blamed()
     assert (failure.kind, failure.code.function) == ("IndexError", "term_at")
     assert f"({mutant.name}:" in failure.explanation.broken_by
     assert (failure.explanation.cause, failure.explanation.unrelated) == ("wrong_match", None)

@@ -20,7 +20,7 @@ import pytest
 from named_writes import Claim, check_report, find_write_in_helper
 from watching import WatchedRun, finished_skeleton, go_lab, last_screen, watch
 
-from raftkit.model import SCHEDULE, CodeBasis, Failure
+from raftkit.model import CodeBasis, Failure
 from raftkit.model.failure_kinds import is_crash
 from raftkit.report.failure.crash_rows import own_frames
 from raftkit.support.paths import impls_dir
@@ -87,7 +87,7 @@ def compiles(file: Path) -> bool:
 
 def find_failed_run(implementation: Path, folder: Path) -> WatchedRun | None:
     for test in TESTS:
-        run = watch(implementation, test, folder, most_events=MOST_EVENTS, schedule=SCHEDULE)
+        run = watch(implementation, test, folder, most_events=MOST_EVENTS)
         if run.result.failure:
             return run if run.result.failure.explanation else None
     return None
@@ -171,7 +171,7 @@ def faulty_sources(run: WatchedRun, failure: Failure) -> set[str]:
 
 @pytest.mark.usefixtures("bench")
 def test_a_wrong_line_or_value_is_noticed(tmp_path: Path) -> None:
-    run = watch(finished_skeleton(tmp_path, CUTS_ALWAYS), "TestShortStorm", tmp_path, schedule=SCHEDULE)
+    run = watch(finished_skeleton(tmp_path, CUTS_ALWAYS), "TestShortStorm", tmp_path)
     failure = run.blamed()
     code, fact = failure.code, next(fact for fact in failure.fields if " → " in fact.text)
     assert not faulty_sources(run, failure)
@@ -194,7 +194,7 @@ def test_a_wrong_line_or_value_is_noticed(tmp_path: Path) -> None:
 
 @pytest.mark.usefixtures("bench")
 def test_a_hidden_crash_is_noticed(tmp_path: Path) -> None:
-    run = watch(finished_skeleton(tmp_path, IGNORES_LOST_REPLY), "TestSnapshot", tmp_path, schedule=SCHEDULE)
+    run = watch(finished_skeleton(tmp_path, IGNORES_LOST_REPLY), "TestSnapshot", tmp_path)
     failure = run.blamed()
     assert not faulty_sources(run, failure)
 

@@ -78,7 +78,7 @@ def watch(
         implementation=locate(str(implementation)).spec,
         seed=seed,
         limits=limits or Limits(),
-        mode=RunMode(**{"schedule": 3, **mode}),
+        mode=RunMode(**mode),
         trace_file=str(trace_file),
     )
     if most_events:

@@ -44,10 +44,9 @@ def add_runs(findings, seconds_by_seed):
         )
 
 
-@pytest.mark.parametrize(("mode", "seed"), [({}, 3), ({"schedule": 6}, 1)])
-def test_the_choice_does_not_depend_on_the_order_in_which_runs_end(tmp_path, mode, seed):
+def test_the_choice_does_not_depend_on_the_order_in_which_runs_end(tmp_path):
     for runs in permutations([(1, 60), (2, 20), (3, 4), (4, 1)]):
-        assert [run.entry.seed for run in findings_of(tmp_path, runs, **mode).first_runs] == [seed]
+        assert [run.entry.seed for run in findings_of(tmp_path, runs).first_runs] == [3]
 
 
 @pytest.mark.parametrize(("later_runs", "seed"), [([], 1), ([(2, 1)], 2)])

@@ -8,7 +8,7 @@ import pytest
 from msgspec import structs
 from stress_fakes import asked, entry
 
-from raftkit.model import RunMode, Verdict
+from raftkit.model import Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runs.batch.failure_search import FailureSearch
 from raftkit.runs.batch.plan.second_runs import FailureToExplain
@@ -64,13 +64,12 @@ def test_tests_that_run_in_turn_do_not_wait_for_a_later_test(tmp_path, in_turn, 
     assert explained(tmp_path, spec, [entry(100), failure(101)]) == begun
 
 
-@pytest.mark.parametrize(("schedule", "dropped"), [(8, "Test0"), (7, "Test3")])
-def test_the_explained_failure_keeps_its_folder_whatever_the_tests_are_called(tmp_path, schedule, dropped):
+def test_the_explained_failure_keeps_its_folder_whatever_the_tests_are_called(tmp_path):
     spec = asked(tests=4)
-    spec = structs.replace(spec, tests=spec.tests[::-1], mode=RunMode(schedule=schedule))
+    spec = structs.replace(spec, tests=spec.tests[::-1])
     runs = [failure(100, test.name) for test in spec.tests]
     assert explained(tmp_path, spec, runs) == [("Test3", 100)]
-    assert [run.test for run in runs if not (tmp_path / run.folder).is_dir()] == [dropped]
+    assert [run.test for run in runs if not (tmp_path / run.folder).is_dir()] == ["Test0"]
 
 
 def test_kinds_that_are_equally_frequent_are_listed_whichever_ends_first(tmp_path):

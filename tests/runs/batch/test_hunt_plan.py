@@ -209,26 +209,20 @@ def test_refused_votes_follow_only_the_first_test_that_passes(in_turn):
     assert followed == ["TestA"]
 
 
-def test_refused_votes_come_with_ten_seeds_and_not_under_an_old_schedule():
+def test_refused_votes_come_with_ten_seeds():
     assert len(Hunt(10).run().runs(RefusedVotesRun)) == 1
-    assert Hunt(10, schedule=8).run().runs(RefusedVotesRun) == []
 
 
 @pytest.mark.parametrize("work", [CHEAP, COSTLY])
 def test_runs_that_repeat_a_finding_get_a_small_share_and_the_others_keep_theirs(work):
-    def further_runs(**mode):
-        return Hunt(270, work, finds=found_with_slow_places, **mode).run().runs(OF_OWN_TEST)
+    def further_runs(**findings):
+        return Hunt(270, work, **findings).run().runs(OF_OWN_TEST)
 
     def others(runs):
         return [run for run in runs if run.condition is not Harshness.SLOW_PLACES]
 
-    before, now = further_runs(schedule=8), further_runs()
+    before, now = further_runs(), further_runs(finds=found_with_slow_places)
     repeats_before = sum(found_with_slow_places(run) is not None for run in before)
     repeats_now = sum(found_with_slow_places(run) is not None for run in now)
     assert 2 < repeats_now < repeats_before / 3
     assert others(now) == others(before)
-
-
-def test_an_old_schedule_plans_as_if_nothing_were_found():
-    with_findings = Hunt(100, CHEAP, finds=found_with_slow_places, schedule=8).run()
-    assert with_findings.further == Hunt(100, CHEAP, schedule=8).run().further

@@ -75,9 +75,9 @@ def batch(seeds, *, tests=1, is_gotest=True, **mode):
     )
 
 
-def checks(seeds, events, **options):
-    """The further runs of the first test. Hunts have other rules since schedule 8; see test_hunt_plan.py."""
-    planner = Planner(batch(seeds, **{"schedule": 7} | options), jobs=1)
+def checks(seeds, events):
+    """The further runs of the first test of `stress`. test_hunt_plan.py has those of `gotest`."""
+    planner = Planner(batch(seeds, is_gotest=False), jobs=1)
     first = FirstRun(has_passed=True, events=events)
     runs = [run for chunk in planner.chunks(lambda test: 0.0) for run in chunk if run.test == 0]
     return [check for run in runs for check in run.follow_ups.after(first, [])]
@@ -93,7 +93,6 @@ def checks(seeds, events, **options):
         (1, {"checks_rules": True}, False, True),
         (10, {"checks_rules": True}, True, True),
         (10, {"clock": Clock.REAL}, False, False),
-        (10, {"schedule": 5}, True, False),
     ],
 )
 def test_ten_seeds_get_further_runs(seeds, mode, in_gotest, in_stress):
@@ -101,27 +100,9 @@ def test_ten_seeds_get_further_runs(seeds, mode, in_gotest, in_stress):
     assert has_further_runs(batch(seeds, is_gotest=False, **mode)) is in_stress
 
 
-@pytest.mark.parametrize("options", [{}, {"tests": 28}, {"harsh": True}])
-def test_a_cheap_test_gets_dozens_of_different_slow_runs(options):
-    seeds = [check.seed for check in checks(10, CHEAP, **options) if check.condition]
-    assert len(seeds) == len(set(seeds)) >= 36
-
-
-def test_a_costly_test_gets_plain_seeds_first_and_then_one_check_of_each_kind():
-    assert [(check.seed, bool(check.condition)) for check in checks(10, COSTLY)] == [(4, False), (9, True)]
-
-
-@pytest.mark.parametrize("is_gotest", [True, False])
-def test_the_checks_grow_with_the_work(is_gotest):
-    short, long = (len(checks(seeds, COSTLY, is_gotest=is_gotest)) for seeds in (600, 6000))
+def test_the_checks_grow_with_the_work():
+    short, long = (len(checks(seeds, COSTLY)) for seeds in (600, 6000))
     assert 100 < long == 10 * short < 400
-
-
-@pytest.mark.parametrize(
-    ("mode", "pauses"), [({"calm": True}, False), ({"schedule": 4}, False), ({"harsh": True}, True)]
-)
-def test_the_mode_can_decide_on_slow_places(mode, pauses):
-    assert {bool(check.condition) for check in checks(100, CHEAP, **mode)} == {pauses}
 
 
 def passed(test, seed=1, **numbers):

@@ -111,13 +111,12 @@ def test_a_run_goes_on_with_the_options_that_it_began_with(tmp_path: Path) -> No
     [
         ([], "odd"),
         (["--no-harsh"], "none"),
-        (["--schedule", "1"], "none"),
         (["--seeds", "1..9"], "none"),
         (["--seed", "1", "-n", "9"], "none"),
         (["--seeds", "1..9", "--harsh"], "all"),
     ],
 )
-def test_scenarios_are_harsh_only_where_no_older_command_can_mean_another(
+def test_scenarios_are_harsh_by_default_only_without_named_seeds(
     monkeypatch: pytest.MonkeyPatch, arguments: list[str], harsh: str
 ) -> None:
     """A command that repeats a failure names its seed."""

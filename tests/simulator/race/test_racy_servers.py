@@ -63,7 +63,7 @@ def test_a_message_that_is_the_log_itself_is_found(run: Run) -> None:
 def test_an_interruption_loses_a_command(run: Run, name: str) -> None:
     """Raft breaks, and the lab's own test says so: without a look at any lock."""
     file, test = MUTANTS / f"{name}.py", "TestConcurrentStarts2B"
-    never_held_up = RunMode(schedule=1)  # later schedules hold threads up before a lock, and can show it, too
+    never_held_up = RunMode(delays=False)  # delays hold threads up before a lock, and can show it, too
     uninterrupted = {run(file, test, seed, never_held_up).verdict for seed in range(1, 41)}
     assert uninterrupted == {Verdict.PASSED}
     broken = [result for seed in SEEDS if (result := run(file, test, seed, PREEMPT)).failure is not None]

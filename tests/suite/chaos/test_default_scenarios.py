@@ -1,6 +1,5 @@
 """The scenarios that ``raftkit test`` runs by default, and the variants of scenarios for other designs."""
 
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -219,11 +218,3 @@ def test_a_leader_with_an_entry_of_its_own_must_not_commit_by_counting(
 def test_a_raft_that_transfers_leadership_is_tested_on_slow_repairs(tmp_path: Path) -> None:
     result = run("TestSlowRepairAfterTransferChaos", IMPLS / "sound/hands_over_its_office.py", tmp_path)
     assert result.verdict is Verdict.PASSED, result.reason
-
-
-@pytest.mark.slow
-def test_a_term_from_a_snapshot_passed_under_the_older_schedule(tmp_path: Path) -> None:
-    """A recorded run repeats; under today's schedule, the reply to the snapshot ends it."""
-    mutant, test = IMPLS / "mutants/takes_the_term_of_a_snapshot.py", "TestLateSnapshotsChaos"
-    assert run(test, mutant, tmp_path, mode=replace(USUAL_MODE, schedule=2)).verdict is Verdict.PASSED
-    assert run(test, mutant, tmp_path).verdict is Verdict.FAILED

@@ -1,7 +1,6 @@
 """A learned meaning never convicts a sound Raft, an enum is read like a flag, and a failure names what was learned."""
 
 import re
-from dataclasses import replace
 from pathlib import Path
 from shutil import copyfile
 
@@ -184,11 +183,6 @@ def test_a_learned_enum_convicts(tmp_path: Path) -> None:
     result = run(with_enums(tmp_path, "words", "does_not_save_what_it_is_sent"), "TestPersist32C")
     assert "without saving its log" in result.reason
     assert "in the reply to AppendEntries, status == 'ok' is success" in result.failure.learned
-
-
-def test_schedule_2_learns_no_enum(tmp_path: Path) -> None:
-    """Its traces show replies as they were."""
-    assert run(with_enums(tmp_path, "words"), "TestBasicAgree2B", replace(USUAL_MODE, schedule=2)).not_judged
 
 
 def test_a_declared_enum_convicts_and_assumes_nothing(tmp_path: Path) -> None:

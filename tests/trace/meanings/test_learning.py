@@ -76,10 +76,9 @@ def test_snapshots_are_understood(tmp_path: Path, name: str) -> None:
     assert sorted(layouts.request.places) == sorted(REQUEST_FIELDS[MessageKind.INSTALL_SNAPSHOT])
 
 
-def test_the_first_schedule_learns_nothing(tmp_path: Path) -> None:
-    """What was recorded under it has the names that it had."""
-    result = run(write(tmp_path, SHAPES["tuples"]), "TestPersist12C", RunMode(schedule=1))
-    assert result.not_judged
+def test_a_run_without_delays_learns_names_too(tmp_path: Path) -> None:
+    result = run(write(tmp_path, SHAPES["tuples"]), "TestPersist12C", RunMode(delays=False))
+    assert (result.verdict, result.not_judged) == (Verdict.PASSED, ())
 
 
 @pytest.mark.sandbox

@@ -180,12 +180,6 @@ def test_a_compaction_is_confirmed_after_a_failed_step(ending):
     assert ending(compacting("self.role != 'leader'"), "", steps) == NO_SNAPSHOTS
 
 
-@pytest.mark.slow
-def test_a_recorded_run_keeps_its_guesses(ending):
-    assert ending(WRONG_HALF, "", THREE_COMMANDS, schedule=5) == NO_SNAPSHOTS
-    assert ending(IN_A_FOLDER, "", RESTARTS, schedule=5) == NO_SAVING
-
-
 NO_OP = {"self.peers, 0)": "self.peers, 0); self.log.append({'term': self.current_term, 'command': ''}); self.save()"}  # fmt: skip
 
 

@@ -27,22 +27,13 @@ STATES = ["CONNECTING", "READY", "IDLE", "TRANSIENT_FAILURE", "READY", "ready ag
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("mode", "lines"),
-    [
-        ({}, STATES),
-        ({"schedule": 5}, ["READY", "ready again"]),
-        ({"isolate": True}, STATES),
-        ({"isolate": True, "apart": True}, STATES),
-    ],
-)
+@pytest.mark.parametrize("mode", [{}, {"isolate": True}, {"isolate": True, "apart": True}])
 @pytest.mark.sandbox
-def test_a_channel_is_ready_only_while_its_server_can_be_reached(child, tmp_path, mode, lines):
+def test_a_channel_is_ready_only_while_its_server_can_be_reached(child, tmp_path, mode):
     (tmp_path / "node.py").write_text(APP)
     write_adapter(tmp_path)
     partition = "partition: {shape: isolate, around: 1, for: 2s}", "sleep: 3s"
     crash = "crash: 1", "sleep: 3s", "restart: 1", "connect: 1", "sleep: 1s"
     result = run_steps(child, tmp_path, *partition, *crash, servers=2, **mode)
-    # Under schedule 5, nothing meets the partition.
-    assert result.verdict is (Verdict.VACUOUS if "schedule" in mode else Verdict.PASSED), result.failure
-    assert printed(result) == lines
+    assert result.verdict is Verdict.PASSED, result.failure
+    assert printed(result) == STATES

@@ -43,12 +43,9 @@ def run(child, folder, text, *steps, **mode):
     return run_steps(child, folder, "sleep: 1s", *steps, servers=2, **mode)
 
 
-@pytest.mark.parametrize(
-    ("mode", "first"), [({}, "RemoteDisconnected"), ({"schedule": 6}, "ConnectionRefusedError")]
-)
-def test_a_crash_resets_a_call_and_refuses_the_next(child, tmp_path, mode, first):
-    result = run(child, tmp_path, HTTP, "crash: 1", "sleep: 1s", **mode)
-    assert printed(result) == [first, "ConnectionRefusedError"]
+def test_a_crash_resets_a_call_and_refuses_the_next(child, tmp_path):
+    result = run(child, tmp_path, HTTP, "crash: 1", "sleep: 1s")
+    assert printed(result) == ["RemoteDisconnected", "ConnectionRefusedError"]
 
 
 def test_a_handler_of_grpc_runs_in_the_apps_executor(child, tmp_path):

@@ -6,7 +6,6 @@ from app_runs import changed_example, run_in_suite
 from raftkit.commands.shrink.suite_tree import isolate_test
 from raftkit.contract import Edition
 from raftkit.errors import SuiteError
-from raftkit.model import OTHER_SIZE, SCHEDULE
 from raftkit.runner.repeating.recipe import is_recorded_suite
 from raftkit.runner.repeating.tested_source import text_digest
 from raftkit.runner.setup.left_out import lacking
@@ -33,18 +32,15 @@ def test_a_sound_app_passes_the_steps_for_other_sizes(child, tmp_path, test, siz
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("schedule", "kind"), [(SCHEDULE, "NoLeader"), (5, OTHER_SIZE)])
-def test_five_servers_must_replace_their_leader(child, tmp_path, schedule, kind):
+def test_five_servers_must_replace_their_leader(child, tmp_path):
     never_stands_again = {"previous = request.prev": "self.deadline = 1e18; previous = request.prev"}
     changed_example(tmp_path, "with_grpc", never_stands_again, "cluster_size = 5")
-    assert (
-        run_in_suite(child, tmp_path, ELECTIONS, "TestReElection2A", schedule=schedule).failure.kind == kind
-    )
+    assert run_in_suite(child, tmp_path, ELECTIONS, "TestReElection2A").failure.kind == "NoLeader"
 
 
 @pytest.mark.parametrize("size", [3, 5])
 def test_shrinking_begins_with_the_steps_that_ran(size):
-    suite = isolate_test(ELECTIONS, "TestReElection2A", SCHEDULE, servers=size)
+    suite = isolate_test(find_tests(["TestReElection2A"], suites_dir=suites_dir())[0].with_servers(size))
     test = suite["tests"]["TestReElection2A"]
     assert "other_sizes" not in suite
     assert (test["servers"], "majority" in str(test["steps"])) == (str(size), size == 5)

@@ -141,11 +141,10 @@ WEATHER = (
 )
 
 
-@pytest.mark.parametrize(("mode", "end"), [({}, "b''"), ({"schedule": 7}, "ConnectionResetError")])
-def test_a_connection_keeps_each_message_and_their_order_until_a_crash(child, tmp_path, mode, end):
-    errors, numbers = counted(child, tmp_path, "SOCK_STREAM", *WEATHER, "crash: 1", "sleep: 1s", **mode)
+def test_a_connection_keeps_each_message_and_their_order_until_a_crash(child, tmp_path):
+    errors, numbers = counted(child, tmp_path, "SOCK_STREAM", *WEATHER, "crash: 1", "sleep: 1s")
     assert numbers == list(range(100))
-    assert errors == [end, "ConnectionRefusedError"]
+    assert errors == ["b''", "ConnectionRefusedError"]
 
 
 def test_datagrams_are_lost_late_and_repeated(child, tmp_path):

@@ -6,7 +6,6 @@ from unittest.mock import Mock
 import pytest
 
 from raftkit.errors import ContractError
-from raftkit.model import SCHEDULE
 from raftkit.worlds.inline.app._getters import Getters
 from raftkit.worlds.inline.app._state import AppState
 
@@ -19,7 +18,7 @@ def app():
         server=Mock(peers=[0, 1, 2], incarnation=1),
         thread=Mock(done=False, waits_for=None, on_park=None),
     )
-    app.server.world.schedule, app.server.world.cut_logs = SCHEDULE, {}
+    app.server.world.cut_logs = {}
     adapter = SimpleNamespace(
         term=lambda: app.term, is_leader=lambda: False, log=list, commit_index=lambda: 0
     )

@@ -27,7 +27,12 @@ def run(child: RunnerClient, tmp_path: Path) -> Run:
     """Run a test against a lab; its trace is ``trace.jsonl`` in the test's folder."""
 
     def run(
-        lab: Path, test: str, seed: int = 1, mode: RunMode | None = None, limits: Limits = LIMITS
+        lab: Path,
+        test: str,
+        seed: int = 1,
+        mode: RunMode | None = None,
+        limits: Limits = LIMITS,
+        **conditions,
     ) -> Result:
         request = RunRequest(
             suite=str(ROOT / "suites" / f"{test[-2:]}.yaml"),
@@ -38,6 +43,6 @@ def run(child: RunnerClient, tmp_path: Path) -> Run:
             trace_file=str(tmp_path / "trace.jsonl"),
             mode=mode or USUAL_MODE,
         )
-        return child.run(request, RunInfo(part=test[-2:], title=test, servers=0))
+        return child.run(request.under(**conditions), RunInfo(part=test[-2:], title=test, servers=0))
 
     return run

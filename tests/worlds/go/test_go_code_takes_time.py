@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from go_runs import Run
 from late_goroutines import LATE
-from variants import LAB, RAFT, TICKER, Variant, make_variant, needs_go
+from variants import RAFT, TICKER, Variant, make_variant, needs_go
 
 from raftkit.model import RunMode, Verdict
 
@@ -34,7 +34,9 @@ def test_a_lab_that_relies_on_never_being_late_fails(late: Variant, tmp_path: Pa
 def test_where_code_takes_no_time_nobody_is_late(tmp_path: Path, run: Run) -> None:
     """Each goroutine runs before any message arrives, and the same lab passes with the same seed."""
     lab = make_variant(REPLICATES_LATE, tmp_path)
-    assert run(lab, REPLICATES_LATE.test, REPLICATES_LATE.seed, RunMode(schedule=1)).verdict is Verdict.PASSED
+    assert (
+        run(lab, REPLICATES_LATE.test, REPLICATES_LATE.seed, RunMode(delays=False)).verdict is Verdict.PASSED
+    )
 
 
 SEEDED_BY_THE_CLOCK = Variant(
@@ -51,7 +53,7 @@ def test_servers_that_start_at_one_moment_see_other_nanoseconds(tmp_path: Path, 
     """A time-out that is drawn by the clock is another for each server, as on real machines."""
     lab = make_variant(SEEDED_BY_THE_CLOCK, tmp_path)
     assert run(lab, SEEDED_BY_THE_CLOCK.test).verdict is Verdict.PASSED
-    assert run(lab, SEEDED_BY_THE_CLOCK.test, mode=RunMode(schedule=1)).verdict is Verdict.FAILED
+    assert run(lab, SEEDED_BY_THE_CLOCK.test, mode=RunMode(delays=False)).verdict is Verdict.FAILED
 
 
 def before_ticking(code: str) -> Variant:
@@ -86,16 +88,3 @@ def test_sleeps_stay_exact_after_ties_that_stop_nothing(tmp_path: Path, run: Run
         }
     """)
     assert run(make_variant(variant, tmp_path), variant.test).verdict is Verdict.PASSED
-
-
-@pytest.mark.parametrize(
-    ("test", "digest"),
-    [
-        pytest.param("TestReElection2A", "b6d65cc04c9e0364", id="elections"),
-        pytest.param("TestPersist12C", "1a2b8696c33601de", id="crashes"),
-    ],
-)
-def test_the_first_schedule_is_what_it_was(test: str, digest: str, run: Run) -> None:
-    """What was recorded before there was another repeats byte for byte."""
-    result = run(LAB, test, mode=RunMode(schedule=1))
-    assert result.trace_digest.startswith(digest), result.trace_digest

@@ -66,7 +66,7 @@ class Course:
             Clock.VIRTUAL,
             LIMITS,
             watch,
-            schedule=1,
+            delays=False,
             is_instrumented=False,
             hidden=(),
         )

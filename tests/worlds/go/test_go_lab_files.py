@@ -5,7 +5,6 @@ from random import Random
 
 import pytest
 
-from raftkit.model import SCHEDULE
 from raftkit.worlds.go import (
     make_working_folder,
     read_lab_files,
@@ -22,8 +21,8 @@ def package(tmp_path):
     return folder
 
 
-def copy_of(package, schedule=SCHEDULE, hidden=()):
-    files = read_lab_files(package, package.parent, schedule, hidden)
+def copy_of(package, hidden=()):
+    files = read_lab_files(package, package.parent, hidden)
     working = make_working_folder(package.parents[1] / "run", files)
     return {str(path.relative_to(working)): path.is_dir() or path.read_text() for path in working.rglob("*")}
 
@@ -39,7 +38,7 @@ def test_no_code_link_pipe_or_hidden_file_is_copied(package, tmp_path):
 
 def test_a_link_cannot_pose_as_the_data_of_a_grading(package, tmp_path):
     (package.parent / ".submitted").symlink_to(tmp_path)
-    assert read_lab_files(package, package.parent, SCHEDULE) == []
+    assert read_lab_files(package, package.parent) == []
 
 
 def test_old_logs_do_not_crowd_out_the_settings(package):
@@ -50,10 +49,6 @@ def test_old_logs_do_not_crowd_out_the_settings(package):
     copy = copy_of(package)
     assert (copy["config.json"], copy["debug.txt"]) == ("settings", "")
     assert len(copy) <= MOST_FILES + MOST_FOLDERS
-
-
-def test_a_recorded_run_of_an_earlier_schedule_keeps_its_empty_folder(package):
-    assert copy_of(package, schedule=6) == {}
 
 
 def as_the_debugged_program_reads(saved):

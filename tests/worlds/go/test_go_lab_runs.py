@@ -77,18 +77,14 @@ def test_what_a_lab_prints_is_its_servers_log(tmp_path: Path, run: Run) -> None:
     assert not list(tmp_path.rglob("debug.log"))
 
 
-@pytest.mark.parametrize(("schedule", "has_date"), [(2, True), (3, False)])
-def test_log_lines_have_no_fake_date_from_schedule_3_on(
-    schedule: int, has_date: bool, tmp_path: Path, run: Run
-) -> None:
+def test_log_lines_have_no_fake_date(tmp_path: Path, run: Run) -> None:
     lab = make_variant(replace(CHATTY, new=TICKER + '\tlog.Printf("born")\n'), tmp_path)
     file = lab / "src" / "raft" / RAFT
     file.write_text(file.read_text().replace("import (\n", 'import (\n\t"log"\n'))
-    assert run(lab, CHATTY.test, mode=replace(USUAL_MODE, schedule=schedule)).verdict is Verdict.PASSED
+    assert run(lab, CHATTY.test).verdict is Verdict.PASSED
     events = [json.loads(line) for line in (tmp_path / "trace.jsonl").read_text().splitlines()]
     texts = [event["text"] for event in events if event["event"] == "logged"]
-    assert len(texts) == 3
-    assert all(text.startswith("2009/11/") if has_date else text == "born" for text in texts)
+    assert texts == ["born"] * 3
 
 
 WAITS_FOR_THE_TICK = Variant(

@@ -10,7 +10,6 @@ from variants import copy_lab, needs_go
 
 from raftkit.contract import go_rpc_names
 from raftkit.errors import ContractError
-from raftkit.model import USUAL_MODE, RunMode
 
 EPOCH = {
     "log.go": [
@@ -44,12 +43,12 @@ def lab(tmp_path: Path) -> Path:
 @pytest.mark.slow
 @needs_go
 def test_a_field_is_learned_or_told(lab: Path, run: Run) -> None:
-    """Under schedule 1 nothing is learned: there the author's own word is needed."""
-    assert "without saving its log" in run(lab, "TestPersist12C", mode=USUAL_MODE).reason
-    assert run(lab, "TestPersist12C", mode=RunMode(schedule=1)).not_judged[0].missing == ("term",)
+    """Where nothing is learned, the author's own word is needed."""
+    assert "without saving its log" in run(lab, "TestPersist12C").reason
+    assert run(lab, "TestPersist12C", has_no_lessons=True).not_judged[0].missing == ("term",)
     with (lab / "src/raft/raft.go").open("a") as file:
         file.write("\n//raftkit:names Epoch=Term\n")
-    assert "without saving its log" in run(lab, "TestPersist12C", mode=RunMode(schedule=1)).reason
+    assert "without saving its log" in run(lab, "TestPersist12C", has_no_lessons=True).reason
 
 
 @pytest.mark.nightly

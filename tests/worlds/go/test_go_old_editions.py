@@ -11,7 +11,7 @@ from variants import copy_lab, needs_go
 
 from raftkit.contract import locate
 from raftkit.errors import ContractError
-from raftkit.model import Clock, Result, RunMode, Verdict
+from raftkit.model import Clock, Result, Verdict
 from raftkit.runner.instruments.progress import progress
 from raftkit.trace import SnapshotApplied, read_trace
 from raftkit.worlds.go import _build, _reader, build
@@ -227,7 +227,6 @@ def test_a_snapshot_needs_no_term(tmp_path: Path, run: Run) -> None:
     result = run(lab, "TestSnapshotInstall2D")
     assert (result.verdict, installed_terms(result)) == (Verdict.PASSED, {None})
     assert any("`SnapshotTerm int`" in each for each in result.warnings)
-    assert installed_terms(run(lab, "TestSnapshotInstall2D", mode=RunMode(schedule=5))) == {0}
 
 
 @pytest.mark.nightly

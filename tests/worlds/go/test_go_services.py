@@ -91,10 +91,6 @@ def changed(lab: Path, changes: _Changes, folder: Path) -> Path:
     return copy
 
 
-AS_RECORDED = replace(USUAL_MODE, schedule=7)
-"""For the rare runs whose seeds were found under this schedule."""
-
-
 def request_for(lab: Path, test: str, seed: int = 1) -> RunRequest:
     spec = locate(str(lab), service=True).spec
     return RunRequest(
@@ -162,8 +158,8 @@ class TestRuns:
 
     @pytest.mark.parametrize(
         ("mode", "kind"),
-        [({}, None), ({"apart": True}, "NotLinearizable"), ({"schedule": 3}, "NotLinearizable")],
-        ids=["usual", "apart", "schedule 3"],
+        [({}, None), ({"apart": True}, "NotLinearizable")],
+        ids=["usual", "apart"],
     )
     def test_clerks_share_their_package_variables_although_servers_can_be_frozen(
         self, child: RunnerClient, tmp_path: Path, mode: dict[str, int], kind: str | None
@@ -181,13 +177,13 @@ class TestRuns:
     def test_calls_need_not_end_after_a_failed_save(self, child: RunnerClient, tmp_path: Path) -> None:
         """In this run, a handler waits for the lock of the goroutine whose save has failed."""
         request = request_for(changed(NEWER_LAB, SIGNALS_WITHOUT_LOCK, tmp_path), "TestSwarmKV7", seed=8)
-        assert run(child, replace(request, mode=AS_RECORDED)).verdict is Verdict.PASSED
+        assert run(child, replace(request, mode=USUAL_MODE)).verdict is Verdict.PASSED
 
     @pytest.mark.nightly
     def test_a_kill_between_a_check_and_its_wait_is_found(self, child: RunnerClient, tmp_path: Path) -> None:
         """The applier is held before its Wait when Kill signals."""
         request = request_for(changed(NEWER_LAB, SIGNALS_WITHOUT_LOCK, tmp_path), "TestAimedKV2", seed=130)
-        assert run(child, replace(request, mode=AS_RECORDED)).failure.kind == "CallOutlivesKill"
+        assert run(child, replace(request, mode=USUAL_MODE)).failure.kind == "CallOutlivesKill"
 
     @pytest.mark.nightly
     def test_a_raft_that_keeps_applych_open_is_blamed(self, child: RunnerClient, tmp_path: Path) -> None:

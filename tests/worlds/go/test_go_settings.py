@@ -115,7 +115,6 @@ def test_the_library_behaves_as_under_plain_go(tmp_path, lines, work):
     plain = subprocess.run(question, cwd=survey.root, capture_output=True, text=True, check=True).stdout
     _, mod = survey.bare_module(survey.folder)
     assert ask_go([*question, "-modfile", str(mod)], survey.root, {}) == plain
-    assert replace(survey, schedule=4).godebug == []
 
 
 @pytest.mark.parametrize(

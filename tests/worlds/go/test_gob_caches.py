@@ -84,7 +84,7 @@ def programs(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Path]:
         with pytest.MonkeyPatch.context() as patch:
             patch.setenv("GOFLAGS", flags)
             package = Package(root / "raft", root, "lab/raft")
-            built[flags] = build_tests(package, RunMode(schedule=3), tmp_path_factory.mktemp("build"))
+            built[flags] = build_tests(package, RunMode(), tmp_path_factory.mktemp("build"))
     return built
 
 
