@@ -78,15 +78,16 @@ def test_the_keys_of_old_and_new_suites(tmp_path, keys, delays, schedule):
 
 
 def test_the_key_the_mode_and_version_1_give_one_run(tmp_path):
-    with_delays = run(tmp_path, "")
+    run(tmp_path, "")
+    times_with_delays = [event.at_ns for event in read_trace(tmp_path / "trace.jsonl")]
     without = [
         run(tmp_path, "delays: false,"),
         run(tmp_path, "schedule: 1,"),
         run(tmp_path, "", delays=False),
     ]
     assert len({result.trace_digest for result in without}) == 1
-    assert without[0].lab_ns != with_delays.lab_ns
-    began = next(read_trace(tmp_path / "trace.jsonl"))
+    began, *rest = read_trace(tmp_path / "trace.jsonl")
+    assert [event.at_ns for event in rest] != times_with_delays[1:]
     assert (began.delays, began.schedule) == (False, SIMULATOR_VERSION)
 
 

@@ -24,7 +24,7 @@ def test_a_seed_that_is_no_secret_stays_as_it_is(name: str) -> None:
 
 
 def test_each_world_gets_another_hash_of_a_large_seed() -> None:
-    seeds = {seed_for_servers(f"{LEAST_SECRET_SEED}/Test/server/{server}/1", 3) for server in range(3)}
+    seeds = {seed_for_servers(f"{LEAST_SECRET_SEED}/Test/server/{server}/1") for server in range(3)}
     assert len(seeds) == 3
     assert not any(str(LEAST_SECRET_SEED) in seed for seed in seeds)
 

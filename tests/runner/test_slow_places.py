@@ -20,7 +20,7 @@ from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.setup.slow_runs import begin_slow_places
 from raftkit.runs.batch.record.result_order import ResultOrder
-from raftkit.suite import load_suite, suites_dir
+from raftkit.suite import find_tests, load_suite, suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.trace import FaultBegan, FaultEnded, Held, SaveFailed, ServerCrashed, read_trace
 from raftkit.worlds.go import find_toolchain
@@ -277,7 +277,7 @@ def test_the_labs_suites_have_none():
 
 
 def test_shrinking_first_tries_without_them():
-    tree = isolate_test(suites_dir() / "storm.yaml", "TestCrashStorm", 4)
+    tree = isolate_test(find_tests(["TestCrashStorm"], suites_dir=suites_dir())[0])
     candidate = next(iter(CUTS["faults"](SimpleNamespace(tree=tree))))
     assert the_test(tree).keys() - the_test(candidate).keys() == {"slow_places"}
 

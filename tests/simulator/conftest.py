@@ -56,6 +56,7 @@ class Lab:
             group=group,
             roots=roots,
             on_print=lambda text, is_error: self.printed.append(text),
+            on_record=lambda record: self.printed.append(f"{record.message}\n"),
             on_thread_error=lambda name, error: self.errors.append((name, error)),
             **options,
         )

@@ -653,7 +653,7 @@ ballast = [object() for _ in range(int(sys.argv[2]))]  # other addresses
 def error(task, error): raise error
 kernel = Kernel("7", step_ns=10_000, on_error=error)
 space = ModuleSpace(kernel, make_locks(kernel, Random("l")), Random("s"), on_print=lambda text, _: sys.stdout.write(text),
-              on_thread_error=error)
+              on_record=print, on_thread_error=error)
 path = Path(sys.argv[1])
 kernel.spawn(space.load, path, "raft", name="main")
 kernel.run_until(1 << 60)

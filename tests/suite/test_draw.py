@@ -61,7 +61,7 @@ def test_an_ordinary_test_is_the_same_for_all_seeds(path):
 def test_shrinking_begins_with_what_the_seed_has_drawn(path):
     for seed in range(5):
         test = drawn(path, seed)[2]
-        body = the_test(isolate_test(path, test.id, 3, seed))
+        body = the_test(isolate_test(test, seed))
         assert (body["servers"], "background" in body) == (str(test.servers), bool(test.background))
         assert "draw" not in body
 

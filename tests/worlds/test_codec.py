@@ -132,6 +132,7 @@ class World:
             Random(1),
             roots=[folder],
             on_print=lambda text, is_error: None,
+            on_record=lambda record: None,
             on_thread_error=lambda name, error: None,
         )
         self.module: ModuleType = self.space.load(folder / "codec_types.py", "codec_types")

@@ -397,7 +397,7 @@ def test_log_and_print_carry_server_and_topic(hand: Any) -> None:
     lines = [(line.topic, line.text, unpack(line.fields)) for line in of(LogLine, world.said)]
     assert lines == [
         ("VOTE", "granted 5", {"term": 4, "candidate": 2}),
-        ("INFO", "hello", {"peer": 3, "topic": "x", "thing": "<object object at 0x…>"}),
+        ("X", "hello", {"level": "info", "peer": 3, "thing": "<object object at 0x…>"}),
         ("PRNT", "ab", {}),
         ("PRNT", "one", {}),
         ("PRNT", "two", {}),
@@ -518,10 +518,12 @@ def test_a_request_in_a_handler_ends_with_its_server(hand: Any) -> None:
 
 def test_output_stops_the_world_at_its_very_moment(hand: Any) -> None:
     """The harness learns of it when it happens, not when the world was to come back."""
-    world = hand("def begin(self):\n    time.sleep(0.123)\n    log.info('now')\n    time.sleep(1)")
+    world = hand(
+        "def begin(self):\n    time.sleep(0.123)\n    self.persister.save_raft_state(b'now')\n    time.sleep(1)"
+    )
     world.world.send(CreateServer(1, 0, 1, 1, b"", b""))
     idle = world.world.run_until(10 * SECOND_NS)
-    assert [output.text for output in idle.outputs] == ["now"]
+    assert [output.state for output in idle.outputs] == [b"now"]
     assert 123_000_000 <= idle.now_ns <= 123_000_000 + 2 * STEP_NS
     assert world.world.next_ns() < NEVER
 
