@@ -9,7 +9,7 @@ IMPL   ?= impls/reference
 SEEDS  ?= 1..50
 SHARD  ?= 1/1
 
-.PHONY: help lab test test-slow test-ci test-all durations coverage check bench bench-go isolation repeats stress zoo schema clean
+.PHONY: help lab test test-slow test-ci test-all durations digests coverage check bench bench-go isolation repeats stress zoo schema clean
 
 help:
 	@sed -n 's/^# \{0,1\}//p' Makefile | head -3
@@ -17,6 +17,7 @@ help:
 	@echo "make test-slow  those of them that make test leaves out"
 	@echo "make test-all   every test, and the lowest dependencies; or one part of that: make test-all SHARD=2/4"
 	@echo "make durations  record the time of slow tests: make durations TESTS=tests/oracles"
+	@echo "make digests    record the runs of some seeds, after a change that gives them other runs"
 	@echo "make coverage   which branches the tests take; needs Python 3.14 or newer"
 	@echo "make check   style, types and architecture"
 	@echo "make bench   the CPU time of whole commands; writes the tables of docs/bench.md and the README's times"
@@ -69,6 +70,9 @@ test-slow test-ci test-all: $(VENV)/.with-dev
 durations: $(VENV)/.with-dev
 	$(BIN)/python tests/compile_ahead.py
 	$(BIN)/python tests/durations.py $(TESTS)
+
+digests: $(VENV)/.with-dev
+	$(BIN)/python tests/end_to_end/repeatability/seed_digests.py
 
 # `make coverage TESTS=tests/oracles` measures only some tests.
 coverage: export COVERED_ROOT := $(CURDIR)

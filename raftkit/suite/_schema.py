@@ -249,7 +249,7 @@ def _test() -> Schema:
             "slow_places": _described(
                 {"type": "boolean"},
                 "With `true`, three seeds in four inject pauses into Go or Python code, until `heal` and for at "
-                "most 10 s. Needs simulator version 4 or later. Default: the suite's `slow_places`.",
+                "most 10 s. A test without delays has none. Default: the suite's `slow_places`.",
             ),
             "background": _described(
                 {"type": "array", "minItems": 1, "items": {"$ref": "#/$defs/fault"}},
