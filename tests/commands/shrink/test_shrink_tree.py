@@ -185,7 +185,7 @@ tests:
         return "disconnect" in suite_text(each) and "victim" in suite_text(each)
 
     assert suite_text(shrunk(tree(text), fails)) == (
-        "part: X\n\ntests:\n  T:\n    servers: 1\n    network: steady\n    deviations: 0\n"
+        "part: X\n\ntests:\n  T:\n    servers: 1\n    network: steady\n    deviations: 0\n    delays: false\n"
         "    steps:\n      - let: {victim: 0 + 1}\n      - disconnect: victim\n"
     )
 
