@@ -12,7 +12,7 @@ from raftkit.cli import restart_like_runner_child
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.default_failure import DEFAULT_FAILURE, RUN_FORMS, choose_failure
 from raftkit.cli.naming import answer_about_run
-from raftkit.cli.tracing import find_line_if_needed, trace_if_needed
+from raftkit.cli.tracing import find_line_if_needed, is_of_other_simulator, new_failure_for, trace_if_needed
 from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.model import Limits, RunMode
@@ -151,8 +151,13 @@ def open_debugger(run: str | None, options: DebugOptions) -> Exit:
 
     run = choose_failure(run).name
     answer_about_run(run)
-    trace_if_needed(run)
     failure = find_failure(run)
+    if is_of_other_simulator(failure):
+        restart_like_runner_child()  # pdb needs this, and a later restart would make the new run twice
+        failure = new_failure_for("the debugger", failure, options.impl, no_isolate=options.no_isolate)
+        options = replace(options, impl=None)
+    else:
+        trace_if_needed(run)
     if not options.names_a_stop:
         find_line_if_needed(failure)
     with interrupt_on_signals():

@@ -118,10 +118,9 @@ def explore(
         )
     else:
         bounds = _bounds_of_test(name, servers, commands, most_faults, kinds)
-    given = {"--servers": servers, "--commands": commands, "--only": only, "--faults": str(most_faults + 1)}
+    given = {"--servers": servers, "--commands": commands, "--only": only, "--faults": str(most_faults)}
     given["--later-timeouts"] = "" if later_timeouts == "0" else later_timeouts
-    wider = [name, *(word for pair in given.items() if pair[1] for word in pair)]
-    wider += ["--all-timeouts"] if all_timeouts else []
+    wider = _arguments(name, given | {"--faults": str(most_faults + 1)}, all_timeouts=all_timeouts)
     return run_explore(
         ExploreOptions(
             implementation=impl,
@@ -131,9 +130,21 @@ def explore(
             jobs=parse_option("--jobs", parse_jobs, jobs),
             resume=resume,
             output=output,
-            wider=tuple(wider) if most_faults < MOST_FAULTS else (),
+            arguments=_arguments(name, given, all_timeouts=all_timeouts),
+            wider=wider if most_faults < MOST_FAULTS else (),
         )
     )
+
+
+def _arguments(name: str, values: dict[str, str], *, all_timeouts: bool) -> tuple[str, ...]:
+    """Return the arguments of a search. An option with an empty value is left out."""
+    arguments = [name]
+    for option, value in values.items():
+        if value:
+            arguments += [option, value]
+    if all_timeouts:
+        arguments.append("--all-timeouts")
+    return tuple(arguments)
 
 
 def _timeouts(text: str) -> int:

@@ -21,7 +21,7 @@ from raftkit.cli.debug import (
 from raftkit.cli.default_failure import RUN_FORMS, choose_failure
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import JOBS_NAMES, parse_jobs, parse_option
-from raftkit.cli.tracing import trace_if_needed
+from raftkit.cli.tracing import is_of_other_simulator, new_failure_for, trace_if_needed
 from raftkit.report.screen.terminal import print_text
 from raftkit.support.exit_codes import Exit
 
@@ -53,7 +53,8 @@ def replay(
 ) -> int:
     """Run a failure again with its seed, limits and suite, and compare every event.
 
-    If an event differs, raftkit shows the first difference, and the exit code is 1.
+    If an event differs, raftkit shows the first difference, and the exit code is 1. If another simulator version has
+    stored the failure, raftkit makes a new run of its seed, and compares only the kind of failure.
     """
     from raftkit.contract import locate
     from raftkit.report.screen.terminal import open_screen
@@ -75,6 +76,14 @@ def replay(
     run = choose_failure(run).name
     answer_about_run(run)
     found, plan = find_run(run), None
+    if is_of_other_simulator(found):
+        if not when_decided:
+            from raftkit.commands.rerun_seed import rerun_seed
+
+            with interrupt_on_signals():
+                new_failure = rerun_seed(found, impl, no_isolate=no_isolate, shows_code=True)
+            return Exit.PASSED if new_failure else Exit.FAILED
+        found, impl = new_failure_for("--when-decided", found, impl, no_isolate=no_isolate), None
     if not when_decided and found.is_gotest(found.selected_test):
         from raftkit.runs.gotest.replay import replay_gotest
 
@@ -131,7 +140,11 @@ def diff(
         return Exit.PASSED
     for line in difference_lines(describe_difference(parting)):
         print_text(line)
-    if parting.chosen.keys() & {"test", "seed", "servers"}:
+    if "schedule" in parting.chosen:
+        print_text(
+            "these runs have different simulator versions, so even the same seed gives different events"
+        )
+    elif parting.chosen.keys() & {"test", "seed", "servers"}:
         print_text(
             "runs with different settings always differ: compare two runs of the same test with the same seed"
         )

@@ -10,6 +10,7 @@ from raftkit.cli.default_failure import DEFAULT_FAILURE, RUN_FORMS, choose_failu
 from raftkit.cli.naming import answer_about_run, name_tests_as_asked
 from raftkit.cli.options import JobsOption, parse_jobs, parse_option
 from raftkit.cli.output_options import OUTPUT_NAMES, output_file
+from raftkit.cli.tracing import is_of_other_simulator, new_failure_for
 from raftkit.support.option_values import parse_duration, parse_seed
 from raftkit.support.output_kinds import SUITE
 
@@ -64,6 +65,7 @@ def shrink(
     original test, it also passes the smaller test. Ctrl-C saves the smallest test so far.
     """
     from raftkit.commands.shrink.session import ShrinkOptions, run_shrink
+    from raftkit.runs.past.lookup import find_run
 
     if test and run:
         raise typer.BadParameter("use only one of RUN and --test", param_hint="--test")
@@ -76,6 +78,11 @@ def shrink(
     else:
         run = choose_failure(run or None).name
         answer_about_run(run)
+        found = find_run(run)
+        # A lab's own test has no steps to remove, and `run_shrink` says so.
+        if not found.is_gotest(found.selected_test) and is_of_other_simulator(found):
+            new_failure = new_failure_for("shrink", found, impl)
+            run, impl = str(new_failure.path / new_failure.case), None
     return run_shrink(
         ShrinkOptions(
             run=run or "last",

@@ -104,6 +104,38 @@ def _trace_again_if_needed(
         return trace_again(run, test, note, run_traced, log_level)
 
 
+def is_of_other_simulator(failure: "SavedRun") -> bool:
+    """Whether the seed of a stored run gives a different run today.
+
+    Raises:
+        NoSuchRun: Its result cannot be read.
+    """
+    from raftkit.runner.repeating.recipe import load_failure
+
+    return load_failure(failure.path / failure.selected_test).is_of_other_simulator
+
+
+def new_failure_for(
+    command: str, stored: "SavedRun", impl: str | None, *, no_isolate: bool = False
+) -> "SavedRun":
+    """Run the seed of a failure of another simulator version, and return the new failure, with which a command goes on.
+
+    Raises:
+        RaftkitError: The new run does not fail in the same way.
+    """
+    from raftkit.commands.rerun_seed import rerun_seed
+    from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
+
+    with interrupt_on_signals():
+        failure = rerun_seed(stored, impl, no_isolate=no_isolate)
+    if failure is None:
+        raise NoSuchRun(
+            f"{command} needs a failure that this raftkit can reproduce",
+            advice="run the test with more seeds, and use a new failure",
+        )
+    return failure
+
+
 def find_line_if_needed(failure: "SavedRun") -> None:
     """Make the instrumented run of a failure, if there was no time for it when the test ran."""
     from raftkit.report.screen.terminal import open_screen

@@ -60,7 +60,7 @@ def why(
     if field is not None:
         from raftkit.report.failure.field_listing import field_lines
         from raftkit.report.failure.service_field_listing import service_field_lines
-        from raftkit.runs.past.stored_fields import load_changes
+        from raftkit.runs.past.field_changes import load_changes
 
         stored = load_changes(failure)
         for row in (service_field_lines if stored.is_of_service else field_lines)(stored, field, server):

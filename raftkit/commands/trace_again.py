@@ -13,6 +13,7 @@ from raftkit.course.names import name_among
 from raftkit.errors import NoSuchRun
 from raftkit.model import Clock, Result, Verdict
 from raftkit.model.log_levels import DEFAULT_LEVEL, LogLevel
+from raftkit.report.other_simulator import both_versions
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.repeating.recipe import Recipe, SavedFailure, recipe, use_recorded_go
@@ -72,7 +73,7 @@ def trace_again(
         if not changes and (result.verdict, result.lab_ns) != (first.verdict, first.lab_ns):
             note(f"seed {first.seed} gave a different run this time; the suite or a library may have changed")
         if log_level is not msgspec.UNSET and log_level < DEFAULT_LEVEL:
-            note_if_level_only_hides(stored.implementation.spec, result.trace_file, note)
+            note_if_level_only_hides(stored.implementation.spec, note)
         trace = shutil.copyfile(result.trace_file, replay_file(run.path, f"{first.name}.jsonl"))
         return RecordedTrace(str(trace), stored.mode.log_level, result.hidden_log_level)
 
@@ -125,6 +126,12 @@ def _of_batch(folder: Path, test: str, seed: str, scratch: Path) -> UntracedRuns
 
 
 def _refuse_unrepeatable(stored: UntracedRuns, untraced: UntracedRun, run: SavedRun) -> None:
+    if stored.mode.is_of_other_simulator:
+        raise NoSuchRun(
+            f"{untraced.name} has no trace, and its seed gives a different run today:\n"
+            f"  it ran with {both_versions(stored.mode.schedule)}",
+            advice="run the test again, and then repeat this command for the new session",
+        )
     if not was_made_at(stored.started_in, run.path):
         raise NoSuchRun(
             f"{untraced.name} has no trace, and raftkit will not rerun it: its folder was moved, so it "

@@ -15,5 +15,5 @@ fixed members is a field rule. Add one to ``from_trace/`` only if the fields do 
 
 One bug has one name in ``from_trace/`` and ``instrumented/``. If a kind of failure is exactly that bug, use its name:
 ``voted_twice`` for ``VotedTwice``. To rename a cause, add its old name to ``RENAMED_CAUSES`` in
-``raftkit/support/stored_texts.py``, so that stored results get the new one.
+``raftkit/stored/failure.py``, so that stored results get the new one.
 """

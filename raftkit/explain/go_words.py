@@ -70,7 +70,7 @@ def _failure_in_go(failure: Failure, fork: CourseFork) -> Failure:
 def _explanation_in_go(explanation: Explanation, fork: CourseFork) -> Explanation:
     findings = (
         replace(step, text=go_text(step.text, fork), advice=go_text(step.advice, fork))
-        for step in explanation.all_findings
+        for step in explanation.findings
     )
     return replace(
         explanation.with_findings(findings),

@@ -146,18 +146,18 @@ class Explanation:
             the copy was made.
         bare_cause: The server and the moment, where ``broken_by`` says no more than these.
         cause: A short name for the kind of cause, such as ``voted_twice``. Failures are grouped by it. It is empty if
-            no cause is known, and in results of older versions.
+            no cause is known.
         servers: The servers that the cause is about, the one to look at first; none if it is about the whole cluster.
         call: Above Raft, the call that failed.
         waits: The threads that were stuck at the end. Above Raft, those that bear on that call, its handler first.
         also_seen: A sentence for each other kind of wrong step in the run. They are not known to lead to this failure.
         hints: Those of these sentences that are only suspicions of a rule on fields. Only the full report has them.
         findings: The other mistakes of the run, each with its line. No chain leads to them from the failure.
-        unrelated: The first of the findings. Results up to version 1.3.0 have only this one.
+        unrelated: The first of the findings. Only the JSON reports have it, for programs that read just one.
         clock_factor: The ``--clock-factor`` with which the test gets further; 0 unless the timers are too slow.
         is_final: Whether each wrong step that an instrumented run could find would only follow from this cause.
         is_proved: False if ``cause`` and ``broken_by`` are concluded from a pattern, such as a long silence. A report
-            calls that a hint. It is None without a cause, and in results up to version 1.5.0.
+            calls that a hint. It is None without a cause, or if that was not recorded.
         added_hint: A hint beside a proved cause, such as a check that went stale; mostly empty.
         own_advice: The advice for the failure itself. A later search puts it before the advice for its own hint.
     """
@@ -191,11 +191,6 @@ class Explanation:
     def is_hint(self) -> bool:
         """Whether it tells only what was observed, which need not be why the test has failed."""
         return self.is_proved is False
-
-    @property
-    def all_findings(self) -> "tuple[UnrelatedStep, ...]":
-        """The findings, also in a result of an older version."""
-        return self.findings or ((self.unrelated,) if self.unrelated else ())
 
     def with_findings(self, findings: "Iterable[UnrelatedStep]") -> "Explanation":
         """Return it with these findings, in both fields."""
@@ -273,9 +268,9 @@ class Code:
     Attributes:
         file: The path from the implementation's folder.
         lines: At most seven lines, this one among them. They may have gaps, and lie in several functions.
-        basis: None in results of older versions.
+        basis: None if that was not recorded.
         headline: The defect in a few words, such as ``persist saves nothing yet``; may be empty.
-        moment: Where ``raftkit debug`` stops. None if no single execution is meant, and in results of older versions.
+        moment: Where ``raftkit debug`` stops. None if no single execution is meant.
         pattern: The well-known bug of which the wrong step is a form, if any.
         excerpt: What a report shows: the most telling of ``lines``, and the code around them. If it is empty, a report
             shows ``lines``.

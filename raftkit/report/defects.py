@@ -210,7 +210,7 @@ def findings_in(defects: Sequence[Defect], known: Sequence[ReportedResult] = ())
         _as_own_failure(record, step)
         for record in records
         if record.failure.explanation
-        for step in record.failure.explanation.all_findings
+        for step in record.failure.explanation.findings
     ]
     # The steps come last, so a group begins with one only if that bug has no other report.
     groups = _by_bug([*records, *known, *steps]) if steps else []

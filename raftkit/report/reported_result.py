@@ -4,12 +4,10 @@ import re
 import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from raftkit.model import SIMULATOR_VERSION, Failure, Result
-from raftkit.support.run_names import (
-    command_from_here,
-)
+from raftkit.report.other_simulator import repeat_lines
 from raftkit.support.text import sanitize_line
 
 if TYPE_CHECKING:
@@ -21,7 +19,8 @@ class ReportedResult:
     """One settled result, ready to be reported.
 
     Attributes:
-        repeat: The exact command that runs it again.
+        repeat: The exact command that runs its seed again.
+        simulator_version: Another one than today's only for a stored result. Then ``repeat`` makes a different run.
         trace: The trace's path as shown to people; empty when none was kept.
         folder: The name of its folder in the run's, if it is to have one.
         argument: What follows ``raftkit why`` to open it. It is None if nothing is kept, and empty if the reader
@@ -36,6 +35,7 @@ class ReportedResult:
 
     result: Result
     repeat: str
+    simulator_version: int = SIMULATOR_VERSION
     trace: str = ""
     folder: str = ""
     argument: str | None = ""
@@ -45,6 +45,15 @@ class ReportedResult:
     implementation: str = ""
     gotest: str = ""
     needs: "Needs | None" = None
+
+    @property
+    def is_of_other_simulator(self) -> bool:
+        return self.simulator_version != SIMULATOR_VERSION
+
+    @property
+    def repeat_lines(self) -> list[str]:
+        """The command that repeats this very run, and then what it needs, if anything."""
+        return repeat_lines(self.repeat, self.simulator_version)
 
     @property
     def can_cost_points(self) -> bool | None:
@@ -82,12 +91,3 @@ def faster_rows(repeat: str, failure: Failure) -> list[tuple[str, str]]:
     factor = failure.explanation.clock_factor if failure.explanation else 0
     without_factor = re.sub(r" --clock-factor=\d+", "", repeat)
     return [("faster", f"{without_factor} --clock-factor={factor}")] if factor and repeat else []
-
-
-def repeat_stored(repeat: str, recipe: Any, started_in: str = "") -> str:
-    """Return the command of a stored result, as it repeats that run here and today: it names an earlier schedule."""
-    repeat = command_from_here(repeat, started_in)
-    mode = recipe.get("mode") if isinstance(recipe, dict) else None
-    schedule = mode.get("schedule", 1) if isinstance(mode, dict) else SIMULATOR_VERSION
-    is_usual = schedule == SIMULATOR_VERSION or not repeat or "--schedule" in repeat
-    return repeat if is_usual else f"{repeat} --schedule={schedule}"

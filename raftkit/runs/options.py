@@ -4,7 +4,8 @@ from dataclasses import replace
 
 from msgspec import UNSET
 
-from raftkit.model import SECOND, SIMULATOR_VERSION, Clock, DiskModel, Limits, OracleSet, RunMode
+from raftkit.model import SECOND, Clock, DiskModel, Limits, OracleSet, RunMode
+from raftkit.model.harshness import Harshness
 from raftkit.model.log_levels import log_level_text
 from raftkit.support.option_values import duration_text, size_text
 
@@ -92,12 +93,11 @@ def mode_options(mode: RunMode) -> list[str]:
         "--no-held-calls": not mode.holds_calls,
         "--race": mode.race,
         "--calm": mode.calm,
-        "--harsh": mode.harsh is True,
+        "--harsh": mode.condition is Harshness.SLOW_PLACES,
         f"--condition={mode.named_condition}": mode.named_condition is not None,
         f"--clock={mode.clock.value}": mode.clock is not Clock.VIRTUAL,
         f"--clock-factor={mode.clock_factor}": mode.clock_factor != 1,
         f"--disk={mode.disk.value}": mode.disk is not DiskModel.KILL,
-        f"--schedule={mode.schedule}": mode.schedule != SIMULATOR_VERSION,
         "--fail-on-warnings": mode.fail_on_remarks,
     }
     options = [name for name, is_chosen in chosen.items() if is_chosen]

@@ -12,6 +12,7 @@ from typing import Any, BinaryIO, Union
 import msgspec
 
 from raftkit.errors import RaftkitError
+from raftkit.stored.trace import upgrade_trace
 from raftkit.trace import _events
 from raftkit.trace._events import Event, TestBegan
 from raftkit.trace._writer import SCHEMA_VERSION
@@ -124,20 +125,20 @@ def name_of(path: str | Path) -> str:
 
 @contextmanager
 def open_lines(path: str | Path) -> Iterator[Iterator[bytes]]:
-    """Open a file, or standard input for ``-``, as lines of bounded length.
+    """Open a file, or standard input for ``-``, as lines of bounded length. Those of a trace have today's format.
 
     Raises:
         TraceError: It cannot be read, or a line never ends.
     """
     if str(path) == STDIN:
-        yield _lines(sys.stdin.buffer, name_of(path))
+        yield upgrade_trace(_lines(sys.stdin.buffer, name_of(path)))
         return
     try:
         file = open(path, "rb")  # noqa: SIM115 (closed below; errors while yielding are not ours)
     except OSError as error:
         raise TraceError(f"cannot be read: {error.strerror}", file=str(path)) from None
     with file:
-        yield _lines(file, str(path))
+        yield upgrade_trace(_lines(file, str(path)))
 
 
 def _lines(file: BinaryIO, name: str) -> Iterator[bytes]:

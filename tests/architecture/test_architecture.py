@@ -33,7 +33,7 @@ COMMANDS = (
     "gotest",  # the last, so that no other command imports it
 )
 ROOMS_UPWARDS = (
-    *("model", "errors", "support", "course"),
+    *("model", "errors", "support", "course", "stored"),
     *("contract", "simulator", "trace", "trace/meanings", "oracles", "linearizability"),
     *("field_rules", "explain", "report"),
     *("worlds", "cluster", "suite", "runner", "runner/gotest"),
@@ -166,8 +166,28 @@ def test_a_room_imports_only_those_below_it(room: str) -> None:
     assert wrong == []
 
 
-def test_the_top_level_has_at_most_twenty_entries() -> None:
-    assert len([path for path in ROOT.iterdir() if not path.name.startswith(("_", ".", "py."))]) <= 20
+READERS_OF_STORED_DATA = (
+    "stored/",
+    "trace/_reader.py",
+    "report/timeline/_page.py",
+    "suite/_loader.py",
+    "runner/repeating/recipe.py",
+    "runs/past/history.py",
+    "runs/batch/plan/spec.py",
+    "runs/open_failures/_files.py",
+    "commands/grade/",
+)
+
+
+def test_only_the_readers_of_stored_data_know_its_old_formats() -> None:
+    importers = {
+        _name(path) for path in FILES for name, _ in _imports(path) if name.startswith("raftkit.stored.")
+    }
+    assert [name for name in importers if not name.startswith(READERS_OF_STORED_DATA)] == []
+
+
+def test_the_top_level_has_at_most_21_entries() -> None:
+    assert len([path for path in ROOT.iterdir() if not path.name.startswith(("_", ".", "py."))]) <= 21
 
 
 def test_worlds_know_of_explanations_only_the_types_of_a_recording() -> None:

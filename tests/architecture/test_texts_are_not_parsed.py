@@ -27,10 +27,6 @@ SENTENCES = {
 STRING_METHODS = {"startswith", "endswith", "partition", "rpartition", "removeprefix", "removesuffix", "find"}
 PATTERN_METHODS = {"search", "match", "fullmatch", "findall", "finditer", "sub"}
 ALLOWED = {
-    ("support/stored_texts.py", "summary"): "results of older versions have only texts",
-    ("support/stored_texts.py", "observed"): "the same",
-    ("support/stored_texts.py", "details"): "the same",
-    ("support/stored_texts.py", "broken_by"): "the same",
     (
         "commands/grade/unwritten_parts.py",
         "summary",

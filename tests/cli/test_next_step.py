@@ -17,6 +17,7 @@ from raftkit.commands.stress.next_step import next_step as after_stress
 from raftkit.commands.test.next_step import next_step as after_test
 from raftkit.commands.test.options import Options
 from raftkit.model import SECOND, USUAL_MODE, Clock, DiskModel, Limits, RunMode
+from raftkit.model.harshness import Harshness
 from raftkit.runner.gotest import Package
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runs.batch.plan.options import BatchOptions
@@ -120,10 +121,16 @@ def test_a_pass_of_a_test_of_files_suggests_power_losses(
         (["3A"], "raft", 100, USUAL_MODE, "gotest 3A --impl lab --race"),
         ([], "raft", 1, RunMode(race=True), "gotest --impl lab --harsh -n 100"),
         (["3A"], "raft", 1, RunMode(race=True), "gotest 3A --impl lab --harsh -n 100"),
-        ([], "raft", 100, RunMode(harsh=True), "test --impl lab"),
-        (["3A"], "raft", 100, RunMode(harsh=True), "test 3A --impl lab"),
-        (["raft", "Mine"], "raft", 100, RunMode(harsh=True), "gotest Mine --impl lab --harsh -n 1000"),
-        ([], "labrpc", 100, RunMode(harsh=True), "gotest --impl lab --harsh -n 1000"),
+        ([], "raft", 100, RunMode(condition=Harshness.SLOW_PLACES), "test --impl lab"),
+        (["3A"], "raft", 100, RunMode(condition=Harshness.SLOW_PLACES), "test 3A --impl lab"),
+        (
+            ["raft", "Mine"],
+            "raft",
+            100,
+            RunMode(condition=Harshness.SLOW_PLACES),
+            "gotest Mine --impl lab --harsh -n 1000",
+        ),
+        ([], "labrpc", 100, RunMode(condition=Harshness.SLOW_PLACES), "gotest --impl lab --harsh -n 1000"),
     ],
 )
 def test_after_gotest(names: list[str], folder: str, runs: int, mode: RunMode, command: str) -> None:

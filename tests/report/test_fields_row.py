@@ -12,7 +12,7 @@ from raftkit.report.failure.short_failure import Detail, cause_and_code, short_r
 from raftkit.report.files.json_report import json_test
 from raftkit.report.log_view import cells
 from raftkit.report.reported_result import ReportedResult
-from raftkit.support.stored_texts import read_failure
+from raftkit.stored.failure import read_failure
 
 FACT = FieldFact(
     server=1,

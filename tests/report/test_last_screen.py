@@ -32,7 +32,7 @@ from raftkit.report.screen.console import Console
 from raftkit.report.screen.folding import fit
 from raftkit.report.screen.last_screen import shrunk
 from raftkit.runs.past.history import DefectReport
-from raftkit.runs.past.stored_defects import stored_defects
+from raftkit.runs.past.session_defects import session_defects
 
 UNKNOWN = Explanation(source="", rule="")
 
@@ -239,7 +239,7 @@ def test_a_pattern_joins_its_lines_with_all_failures_there() -> None:
 def test_a_rule_that_is_broken_on_the_side_is_a_finding_unless_it_fails_a_test() -> None:
     cut = code(50, headline="S1 deleted an entry")
     step = UnrelatedStep(cause="entry_deleted", text="S1 cut its log", advice="keep it", code=cut)
-    record = caused("A2D", "wrong_apply", code(20), unrelated=step, also_seen=(step.text, "S0 did it"))
+    record = caused("A2D", "wrong_apply", code(20), findings=(step,), also_seen=(step.text, "S0 did it"))
     above, below = beside_defects(CheckSummary(), find_defects([record]), 80, is_verbose=True)
     assert "  mistake S1 cut its log" in above
     assert "  try     keep it" in above
@@ -279,7 +279,7 @@ def test_a_stored_run_that_was_never_examined_is_no_defect_of_its_own(stored: li
         failed("C2C", "NoLeader"),
         failed("D2C", watch_note="no statement was found"),
     ]
-    defects = stored_defects(stored, records)
+    defects = session_defects(stored, records)
     assert [defect.tests for defect in defects] == [["B2C", "A2C"], ["C2C"], ["D2C"]]
     assert [each.folder for each in defects[0].likely] == ["A2C"]
 

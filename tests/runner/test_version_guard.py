@@ -166,12 +166,6 @@ def test_the_data_that_an_app_reads_belongs_to_its_version(tmp_path, app, name, 
     assert app.changed_files == [name] * counts
 
 
-def test_a_stored_record_without_the_data_of_an_app_has_not_changed(app):
-    code = {name: digest for name, digest in app.files.items() if name.endswith(".py")}
-    assert replace(app, files=code, has_app_data=False).changed_files == []
-    assert sorted(replace(app, files=code).changed_files) == [".env", "peers.json"]
-
-
 def test_a_log_beside_a_compiled_program_is_no_part_of_it(tmp_path):
     (tmp_path / "a.out").write_bytes(b"\x7fELF")
     (tmp_path / "a.out").chmod(0o755)

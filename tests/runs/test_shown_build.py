@@ -8,6 +8,7 @@ from packages import LAB, needs_go
 
 from raftkit.cli.commands import run
 from raftkit.model import Clock, RunMode
+from raftkit.model.harshness import Harshness
 from raftkit.support.processes import stats
 from raftkit.worlds import go
 from raftkit.worlds.go import _go_command, _toolchain, library_mark, toolchain_for, use_version, why_chosen
@@ -62,7 +63,12 @@ def test_a_missing_c_compiler_is_reported_before_anything_is_built(run_lab, tmp_
 
 
 def test_the_race_detector_and_the_real_clock_have_a_first_build_of_their_own():
-    modes = [RunMode(), RunMode(harsh=True), RunMode(race=True), RunMode(clock=Clock.REAL)]
+    modes = [
+        RunMode(),
+        RunMode(condition=Harshness.SLOW_PLACES),
+        RunMode(race=True),
+        RunMode(clock=Clock.REAL),
+    ]
     plain, harsh, *others = (library_mark(toolchain_for(LAB / "src"), mode) for mode in modes)
     assert plain == harsh
     assert len({plain, *others}) == 3

@@ -103,7 +103,7 @@ def dry_run_of_gotest(
     built, sites = _build_tests(replay, package, scratch)
     path = built.path
     save_lab_files(path, built.files)
-    program = GoTestProgram(built, Clock.VIRTUAL, _limits(replay)).under(replay.request.mode.harshness)
+    program = GoTestProgram(built, Clock.VIRTUAL, _limits(replay)).under(replay.request.mode.condition)
     if titles := _group_titles(stored / TRACE_FILE):
         plan.write(path, sites)
         (tapped := scratch / "tapped").mkdir()
@@ -150,7 +150,7 @@ def _build_tests(replay: ReplayPlan, package: Package, scratch: Path) -> tuple[B
 
 def _is_race(replay: ReplayPlan) -> bool:
     """This build has no race detector, so it neither reports the race nor ends there."""
-    return (replay.kept.failure or {}).get("kind") == DATA_RACE
+    return replay.kept.kind == DATA_RACE
 
 
 def _limits(replay: ReplayPlan) -> Limits:

@@ -3,7 +3,6 @@
 from raftkit.explain.server_names import blamed_headline
 from raftkit.report.screen.terminal import say
 from raftkit.runs.past.replay import ReplayPlan
-from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import sanitize_line
 
 DELVE_COMMANDS = """\
@@ -21,7 +20,7 @@ PDB_COMMANDS = """\
 def show_failure(replay: ReplayPlan) -> None:
     """Say which failure this is, and what has changed since."""
     kept = replay.kept
-    headline = blamed_headline(kept.reason, read_failure(kept.failure)) or kept.verdict
+    headline = blamed_headline(kept.reason, kept.failure) or kept.verdict
     say([(sanitize_line(f"{kept.id}, seed {kept.seed}: {headline}"), "bold")])
     show_notes(*replay.changes)
 

@@ -14,7 +14,6 @@ from raftkit.model import MS, SECOND, CodeBasis, FailedCall, Failure, ThreadPlac
 from raftkit.model.stack_text import stack_frames
 from raftkit.runner.instruments.debugger import Breakpoints, Condition
 from raftkit.runner.repeating.recipe import SavedFailure
-from raftkit.support.stored_texts import read_failure
 from raftkit.trace import read_trace
 from raftkit.worlds.go.race_report import KIND as DATA_RACE
 
@@ -71,7 +70,7 @@ def searches_for(kept: SavedFailure, trace: Path, options: DebugOptions) -> list
     if options.names_a_stop:
         at_ns = options.breakpoints(kept).at_ns
         return [] if at_ns is None else _around(at_ns, options.server, "")
-    failure = read_failure(kept.failure)
+    failure = kept.failure
     marked = _reported_places(failure, trace) if failure else []
     if marked and options.server is not None:
         marked = _on_server(marked, options.server)
@@ -96,7 +95,7 @@ def _on_server(marked: list[StopSearch], server: int) -> list[StopSearch]:
 
 
 def _shortly_before(kept: SavedFailure) -> int:
-    failure = read_failure(kept.failure)  # a lab's own test may go on after its first complaint
+    failure = kept.failure  # a lab's own test may go on after its first complaint
     end_ns = failure.where.at_ns if failure and failure.where else round(kept.lab_seconds * SECOND)
     return max(0, end_ns - BEFORE_FAILURE_NS)
 
@@ -149,7 +148,7 @@ def _suspect(failure: Failure) -> int | None:
 
 
 def _time_of_cause(failure: Failure, trace: Path) -> int:
-    """For a line without a moment: one that was found in the source, or one that an earlier release has stored."""
+    """For a line without a moment, such as one that was found in the source."""
     explanation = failure.explanation
     if explanation and explanation.cause_ns is not None:
         return explanation.cause_ns

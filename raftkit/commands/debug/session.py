@@ -1,7 +1,6 @@
 """Looks up a failure, and chooses its debugger."""
 
 from collections.abc import Callable
-from dataclasses import replace
 
 from raftkit.commands.debug.go_session import debug_go
 from raftkit.commands.debug.searches import DebugOptions
@@ -38,7 +37,7 @@ def debug_failure(run: SavedRun, options: DebugOptions, prepare_process: Callabl
             f"{request.test} was isolated, but a debugger must run the implementation without isolation",
             advice="add --no-isolate, if you trust that code",
         )
-    replay = replace(replay, request=replace(request, mode=replace(request.mode, isolate=False)))
+    replay = replay.without_isolation()
     if package or Ability.DELVE in request.location.language.can:
         return debug_go(replay, package, stored, options)
     refuse_mode(request.location, request.mode, debugged=True)

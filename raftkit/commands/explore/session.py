@@ -2,6 +2,7 @@
 
 import hashlib
 import os
+import shlex
 import time
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass, replace
@@ -16,7 +17,7 @@ from raftkit.contract import locate, title_of, with_tested_subclass
 from raftkit.contract.languages import Ability
 from raftkit.errors import ContractError, RaftkitError
 from raftkit.explain.server_names import short_headline
-from raftkit.model import Limits, Result
+from raftkit.model import SIMULATOR_VERSION, Limits, Result
 from raftkit.report.failure.short_failure import short_report
 from raftkit.report.reported_result import A_WHILE, ReportedResult, next_line, repeat_command
 from raftkit.report.screen.terminal import Screen, open_screen
@@ -24,7 +25,6 @@ from raftkit.runner.repeating.one_version import SessionVersion, VersionGuard
 from raftkit.runner.repeating.tested_source import (
     Implementation,
     implementation,
-    whole_folder,
 )
 from raftkit.runner.request import RunRequest
 from raftkit.runs.batch.plan.subjects import name_of_raft
@@ -40,8 +40,8 @@ from raftkit.support.text import format_duration, pluralize, sanitize_line
 SEED = 1
 """The seed of the few random choices that remain."""
 JOURNALS = Path(".raftkit") / "explore"
-JOURNAL_FORMAT = "0.1.0"
-"""Part of a journal's name: the release that introduced the format, so that later releases find the journal."""
+JOURNAL_PREFIX = f"v{SIMULATOR_VERSION}-"
+"""Begins a journal's name. The runs that another simulator version has made say nothing about today's."""
 NO_JOURNAL = Path(os.devnull)
 SOUND = "reference"
 WIDTH = 108
@@ -57,6 +57,8 @@ class ExploreOptions:
     jobs: int | None
     resume: bool
     output: Path | None
+    arguments: tuple[str, ...] = ()
+    """Those that set the bounds."""
     wider: tuple[str, ...] = ()
     """The arguments of the same search with one more fault; empty if no more faults are allowed."""
 
@@ -123,21 +125,16 @@ def _sound(request: RunRequest) -> RunRequest | None:
 
 
 def _journal_file(digest: str, options: ExploreOptions) -> Path:
-    name = hashlib.sha256(f"{JOURNAL_FORMAT} {digest} {options.bounds!r}".encode()).hexdigest()[:16]
-    return JOURNALS / f"{name}.jsonl"
+    name = hashlib.sha256(f"{digest} {options.bounds!r}".encode()).hexdigest()[:16]
+    return JOURNALS / f"{JOURNAL_PREFIX}{name}.jsonl"
 
 
 def _journal(tested: Implementation, options: ExploreOptions, stack: ExitStack) -> Path:
     """Return the journal for this code and these bounds; a new one unless the search is resumed."""
     journal = _journal_file(tested.digest, options)
     if options.resume:
-        if not journal.is_file():  # a release up to 1.2.0 may have begun the search
-            journal = _journal_file(whole_folder(tested.spec).digest, options)
         if not journal.is_file():
-            raise RaftkitError(
-                "there is nothing to continue: the last search here had other options, or the code has changed\n"
-                "  try: the same command without --resume"
-            )
+            raise _nothing_to_continue(tested, options)
         with suppress(OSError):  # opening the journal says that it cannot be written
             lock_folder(JOURNALS, stack, "search")
         return journal
@@ -150,6 +147,16 @@ def _journal(tested: Implementation, options: ExploreOptions, stack: ExitStack) 
     except (OSError, FolderInUse):  # this search then runs without a journal, and cannot be resumed
         return NO_JOURNAL
     return journal
+
+
+def _nothing_to_continue(tested: Implementation, options: ExploreOptions) -> RaftkitError:
+    why = "the last search here had other options, or the code has changed"
+    if any(not journal.name.startswith(JOURNAL_PREFIX) for journal in JOURNALS.glob("*.jsonl")):
+        why = "the last search here ran with another simulator version"
+    command = shlex.join(["raftkit", "explore", *options.arguments, "--impl", tested.named])
+    return RaftkitError(
+        f"there is nothing to continue: {why}\n  try: start a new search: {sanitize_line(command)}"
+    )
 
 
 class _Progress:

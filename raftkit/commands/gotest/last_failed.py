@@ -13,6 +13,6 @@ def with_settings_of(repeat: FailedRuns, options: BatchOptions) -> BatchOptions:
         implementation=options.implementation if "--impl" in options.given else repeat.implementation,
         seeds=tuple(repeat.seeds),
         limits=with_changes(repeat.limits, options.limits),
-        mode=with_changes(repeat.mode, options.mode),
+        mode=with_changes(repeat.mode.for_new_run(), options.mode),
         given=(*options.given, "--total-limit"),
     )

@@ -4,6 +4,7 @@ from dataclasses import replace
 
 from raftkit.course.names import own_part
 from raftkit.model import Clock, RunMode
+from raftkit.model.harshness import Harshness
 from raftkit.report.reported_result import next_line
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.labs import is_service, names_a_lab
@@ -29,7 +30,7 @@ def next_step(options: BatchOptions, package: Package, spec: BatchSpec) -> str:
             why, ["gotest", *same, *gotest_options(options.limits, mode), *["-n", str(runs)] * (runs > 1)]
         )
 
-    if not (mode.race or mode.harsh):
+    if not (mode.race or mode.condition):
         # No run of a hunt has the race detector, and one run with it shows what many seeds miss.
         races = [] if mode.isolate else [again("look for data races", replace(mode, race=True), 1)]
         if runs < MANY_RUNS and mode.clock is Clock.VIRTUAL:
@@ -37,8 +38,8 @@ def next_step(options: BatchOptions, package: Package, spec: BatchSpec) -> str:
             return "\n".join([more_seeds, *races]) if has_further_runs(spec) else more_seeds
         if races:
             return races[0]
-    if not mode.harsh:
-        harsh = replace(mode, harsh=True, race=False, calm=False, clock=Clock.VIRTUAL)
+    if not mode.condition:
+        harsh = replace(mode, condition=Harshness.SLOW_PLACES, race=False, calm=False, clock=Clock.VIRTUAL)
         return again("inject pauses", harsh, MANY_RUNS)
     # Who has chosen some tests may not have written the other parts yet.
     parts = list(dict.fromkeys(test.part for test in spec.tests)) if chosen else []

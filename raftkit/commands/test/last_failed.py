@@ -74,7 +74,7 @@ def options_to_repeat(entry: FailedRuns, options: Options) -> Options:
         storms_last=False,
         seeds=entry.seeds,
         limits=with_changes(entry.limits, options.limits),
-        mode=with_changes(entry.mode, options.mode),
+        mode=with_changes(entry.mode.for_new_run(), options.mode),
         check_determinism=entry.check_determinism or options.check_determinism,
         repeat=entry,
     )

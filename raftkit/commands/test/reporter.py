@@ -16,7 +16,7 @@ from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen.console import Console, ProgressLine
 from raftkit.report.screen.terminal import open_screen, print_error, print_text, say, terminal_size
 from raftkit.runner.request import LogEvent
-from raftkit.runs.open_failures import repeat_notes
+from raftkit.runs.open_failures import other_simulator_notes, repeat_notes
 from raftkit.runs.options import run_options
 from raftkit.runs.shown_build import go_lines
 from raftkit.runs.test_session.plan import SessionPlan
@@ -65,6 +65,8 @@ class Reporter:
             self._console.first_line(seeds_phrase(options.seeds), self._first_line_note())
             if self._location.language.is_package:
                 say(go_lines(self._location.roots[0]))
+        if options.repeat:
+            say((note, "yellow") for note in other_simulator_notes("test", options.repeat))
         if options.repeat and not options.is_watching:
             say((note, "yellow") for note in repeat_notes("test", options.repeat))
         if self._selection.left_out_note:

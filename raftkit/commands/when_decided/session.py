@@ -5,7 +5,6 @@ the search is short. Ctrl-C or ``-q`` skips it.
 """
 
 from contextlib import closing, suppress
-from dataclasses import replace
 from pathlib import Path
 
 import msgspec
@@ -62,7 +61,7 @@ def plan_search(run: SavedRun, *, named: str = "", spec: str = "", unlocked: boo
             f"{request.test} was isolated, but --when-decided must run the implementation without isolation",
             advice="add --no-isolate, if you trust that code",
         )
-    return replace(plan, request=replace(request, mode=replace(request.mode, isolate=False)))
+    return plan.without_isolation()
 
 
 def show_when_decided(run: SavedRun, plan: ReplayPlan, screen: Screen, jobs: int | None) -> None:
@@ -105,7 +104,8 @@ def show_if_cheap(folder: Path, screen: Screen, jobs: int | None) -> None:
 def _unasked_events(run: SavedRun, plan: ReplayPlan) -> int:
     """How many events a search may use; fewer for slow code, and 0 if there is to be none."""
     kept = plan.kept
-    has_cause = ((kept.failure or {}).get("explanation") or {}).get("broken_by")
+    failure = kept.failure
+    has_cause = failure and failure.explanation and failure.explanation.broken_by
     if has_cause or plan.changes or not kept.trace_digest or kept.verdict == Verdict.BUSY:
         return 0
     lines = run.trace.read_bytes().count(b"\n")

@@ -59,7 +59,7 @@ def read_states(trace_file: str | Path) -> list[ServerState]:
 
 
 def read_changes(trace_file: str | Path) -> FieldChanges | None:
-    """Return the changes of all fields; None if the file is missing or damaged, or from a release without them."""
+    """Return the changes of all fields; None if the file is missing or damaged, or has only states."""
     try:
         return msgspec.json.decode(_read_parts(trace_file)[0], type=FieldChanges)
     except (OSError, msgspec.DecodeError, UnicodeDecodeError):
@@ -67,7 +67,7 @@ def read_changes(trace_file: str | Path) -> FieldChanges | None:
 
 
 def _read_parts(trace_file: str | Path) -> tuple[bytes, bytes]:
-    """Return the line with the changes, which a file of release 1.0.0 lacks, and the lines with the states."""
+    """Return the line with the changes, which a file may lack, and the lines with the states."""
     content = states_file(trace_file).read_bytes()
     first, _, rest = content.partition(b"\n")
     return (first, rest) if first.startswith(b'{"histories":') else (b"", content)

@@ -54,7 +54,7 @@ from raftkit.trace import (
     UnknownEvent,
     Warned,
 )
-from raftkit.trace.log_lines import line_text, topic_of
+from raftkit.trace.log_lines import line_text
 
 
 class Wording(NamedTuple):
@@ -205,7 +205,7 @@ def _timeout_drawn(event: TimeoutDrawn) -> Wording:
 
 def _logged(event: Logged) -> Wording:
     text = line_text(event).rstrip()
-    if topic_of(event) == PRINTED:
+    if event.topic == PRINTED:
         return _by_server(event, "print", text, text)
     return _by_server(event, "log", f"{event.topic}: {text}", text)
 

@@ -19,8 +19,7 @@ class CheckExtent:
         with_slow_places: Those of them that had slow places.
         in_part: Those of them in which something had to be left out.
         with_fields: Those of them that a rule on fields has judged.
-        only_messages: Those of them that only the oracles have judged. A run that release 1.4.0 or an earlier one
-            has checked before ``--resume`` is in neither of these two counts.
+        only_messages: Those of them that only the oracles have judged.
         only_tester: Further runs with slow places that only the lab's tester has judged.
         with_held_calls: Further runs in which calls were held, and which only the lab's tester has judged.
         with_slow_messages: The same for slower messages.
@@ -106,13 +105,9 @@ class CheckExtent:
         return gaps
 
     def _summary(self, *, is_clean: bool) -> str:
-        clauses = ["no findings"] if is_clean and self.with_fields else []
-        earlier = self.runs - self.with_fields - self.only_messages
-        if earlier:
-            clauses.append(f"an earlier version of raftkit checked {pluralize(earlier, 'run')}")
-        if self.with_fields or self.only_messages or not earlier:
-            clauses.append(self._rules_text())
-        return "; ".join(clauses)
+        if is_clean and self.with_fields:
+            return f"no findings; {self._rules_text()}"
+        return self._rules_text()
 
     @property
     def harsh_unchecked(self) -> int:

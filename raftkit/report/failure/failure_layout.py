@@ -66,7 +66,7 @@ def failure_text(record: ReportedResult, width: int | None = None, *, shows_func
         ("trigger", _prose(record.needs.text_with_evidence if record.needs else "", room)),
         ("setup", _prose(result.drawn, room)),
         *((label, _prose(text, room)) for label, text in evidence_rows(record)),
-        ("again" if result.clock is Clock.REAL else "repeat", record.repeat),
+        ("again" if result.clock is Clock.REAL else "repeat", "\n".join(record.repeat_lines)),
         *faster_rows(record.repeat, failure),
         ("course", record.course_command and f"{NOT_IN_COURSE}\n{record.gotest}"),
         ("shrink", advised_commands(record).get("shrink", "")),
@@ -138,14 +138,14 @@ def other_steps(failure: Failure) -> list[str]:
     """Return the other wrong steps of a run, without those that are told as its cause or as findings."""
     if (known := failure.explanation) is None:
         return []
-    told = [known.broken_by, known.added_hint, *(step.text for step in known.all_findings)]
+    told = [known.broken_by, known.added_hint, *(step.text for step in known.findings)]
     return [text for text in known.also_seen if not any(text in each for each in told)]
 
 
 def _findings(record: ReportedResult, room: int, width: int | None) -> list[str]:
     """The other mistakes of the run, each with its own line and advice."""
     lines, told = [], record.failure.explanation
-    for step in told.all_findings if told else ():
+    for step in told.findings if told else ():
         lines += [
             "  finding: another mistake, which may be unrelated to this failure",
             _row("mistake", _prose(step.text, room)),
@@ -179,6 +179,8 @@ def noticed_elsewhere(failure: Failure) -> str:
 
 def deferred_line(record: ReportedResult) -> str:
     """Say how the line is found, if the failure has not been examined to save time."""
+    if record.is_of_other_simulator:
+        return "the faulty line was not stored, and this raftkit cannot repeat the run to find it"
     return with_argument("`raftkit why` reruns the test to find the faulty line", record.argument)
 
 
@@ -187,6 +189,8 @@ def blame_text(record: ReportedResult) -> str:
     blame = record.result.failure.blame if record.result.failure else None
     if blame is None or blame.is_final or blame.layer is not Layer.UNDECIDED:
         return blame.text if blame else ""
+    if record.is_of_other_simulator:
+        return blame.text
     return with_argument(f"{blame.text}. `raftkit why` tries more seeds to decide this", record.argument)
 
 

@@ -117,6 +117,7 @@ def short_report(
     # These have scrolled away, and are the only lead that is left.
     warnings = record.result.warnings[: 2 if detail.has_extras else 1] if is_unexplained else ()
     assumes = ASSUMES if failure.learned and detail.has_context else ""
+    repeat, *repeat_needs = record.repeat_lines
     first_rows = in_short if has_title else rows_below_title
     return [
         *first_rows(record, width, detail),
@@ -128,7 +129,8 @@ def short_report(
         ),
         *_row(*needs_row(record.needs, record.result.drawn), room, detail.prose),
         *_row("assumes", with_argument(assumes, record.argument), room, LONGEST_HEAD),
-        _whole("again" if record.result.clock is Clock.REAL else "repeat", record.repeat),
+        _whole("again" if record.result.clock is Clock.REAL else "repeat", repeat),
+        *(_whole("", line) for line in repeat_needs[:1]),
         *(_whole(*row) for row in faster_rows(record.repeat, failure)),
         *([_whole("course", NOT_IN_COURSE), _whole("", record.gotest)] if record.course_command else []),
         *(
@@ -259,7 +261,7 @@ def shown_finding(failure: Failure) -> UnrelatedStep | None:
     """Return the finding that gets the excerpt, because the failure has neither a cause nor a line."""
     if failure.explanation is None or failure.code or own_frames(failure) or cause_of(failure)[0] == "cause":
         return None
-    return next(iter(failure.explanation.all_findings), None)
+    return next(iter(failure.explanation.findings), None)
 
 
 def _call_rows(failure: Failure, detail: Detail) -> list[tuple[str, str]]:

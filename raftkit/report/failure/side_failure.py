@@ -5,7 +5,8 @@ from typing import Any
 
 import msgspec
 
-from raftkit.model import Failure
+from raftkit.model import SIMULATOR_VERSION, Failure
+from raftkit.report.other_simulator import repeat_lines
 from raftkit.support.text import sanitize_line
 
 
@@ -20,14 +21,16 @@ class ReportedSideFailure:
     def title(self) -> str:
         return sanitize_line(f"{self.failure.kind}: {self.failure.summary}")
 
-    def lines(self) -> list[str]:
+    def lines(self, simulator_version: int = SIMULATOR_VERSION) -> list[str]:
         """Return the report."""
-        rows = {
-            "in": "the trial run in which raftkit learns the field names of your messages",
-            "seen": self.failure.observed,
-            "repeat": self.repeat,
-        }
-        return [self.title, *(f"  {label:<8}{sanitize_line(text)}" for label, text in rows.items() if text)]
+        repeat, *repeat_needs = repeat_lines(self.repeat, simulator_version)
+        rows = [
+            ("in", "the trial run in which raftkit learns the field names of your messages"),
+            ("seen", self.failure.observed),
+            ("repeat", repeat),
+            *(("", line) for line in repeat_needs),
+        ]
+        return [self.title, *(f"  {label:<8}{sanitize_line(text)}" for label, text in rows if text)]
 
     def as_json(self) -> dict[str, Any]:
         """Return the same for programs."""

@@ -9,15 +9,15 @@ from typing import Any
 import msgspec
 
 from raftkit import __version__
-from raftkit.model import SECOND, Clock, Result
+from raftkit.model import SECOND, SIMULATOR_VERSION, Clock, Result
 from raftkit.report.ending import CommandEnding
 from raftkit.report.files.refusal import refusal_json
 from raftkit.report.reported_result import ReportedResult
 from raftkit.support.files import encode_json
 
 SCHEMA_VERSION = 1
-VERSIONS = {"schema_version": SCHEMA_VERSION, "raftkit": __version__}
-"""The first fields of a report: its format, and the release that wrote it."""
+VERSIONS = {"schema_version": SCHEMA_VERSION, "raftkit": __version__, "schedule": SIMULATOR_VERSION}
+"""The first fields of a report: its format, the release that wrote it, and its simulator version."""
 
 
 def json_report(

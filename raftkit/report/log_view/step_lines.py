@@ -47,7 +47,7 @@ from raftkit.trace import (
     UnknownEvent,
     Warned,
 )
-from raftkit.trace.log_lines import level_of, topic_of
+from raftkit.trace.log_lines import level_of
 from raftkit.trace.messages import number
 
 _BAD_TOPICS = frozenset({"ERRO", "ERROR", "CRITICAL"})
@@ -102,7 +102,7 @@ def step_line(event: Event, servers: int = 0) -> Line:
     line = Line(event.at_ns, topic, text, look, getattr(event, "server", None), term=_term_of(event))
     match event:
         case Logged():
-            line.topic = safe(topic_of(event)).upper()
+            line.topic = safe(event.topic).upper()
             line.logged = event
             line.labels = names_of_level(level_of(event)) | topics_in_text(event.text)
             line.look = LineStyle.BAD if _BAD_TOPICS & {line.topic, *line.labels} else look

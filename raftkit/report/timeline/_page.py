@@ -29,7 +29,7 @@ from raftkit.report.failure.service_rows import call_rows
 from raftkit.report.failure.short_failure import NO_CAUSE, cause_of, lacks_cause, seen_before_hint
 from raftkit.report.failure.source_listing import code_place, listing
 from raftkit.report.failure.wait_rows import wait_lines
-from raftkit.report.reported_result import repeat_stored
+from raftkit.report.other_simulator import repeat_lines
 from raftkit.report.timeline._bundle_js import one_script
 from raftkit.report.timeline._embedded_data import (
     packed,
@@ -38,12 +38,13 @@ from raftkit.report.timeline._embedded_data import (
     packed_reading,
     packed_states,
 )
+from raftkit.stored.failure import read_failure, upgrade_failure
+from raftkit.stored.recipe import upgrade_command, upgrade_recipe
 from raftkit.support.explaining_limits import (
     is_too_long,
 )
 from raftkit.support.output_files import OutputFile
 from raftkit.support.output_kinds import TIMELINE
-from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import cut_lines, sanitize_line
 from raftkit.trace import TestBegan, TraceError, read_trace
 
@@ -105,12 +106,12 @@ def _shown(result: Mapping[str, Any] | Path | None) -> dict[str, Any]:
         result = value
     shown = {name: result[name] for name in _SHOWN if name in result} if result else {}
     if result and "repeat" in shown:
-        shown["repeat"] = rename_tests(repeat_stored(str(shown["repeat"]), result.get("recipe")))
+        shown |= _repeat(str(shown["repeat"]), result.get("recipe"))
     if "id" in shown:
         shown["id"] = rename_tests(str(shown["id"]))
     if "reason" in shown:
         shown["reason"] = short_headline(str(shown["reason"]))
-    failure = shown.get("failure")
+    failure = upgrade_failure(shown.get("failure"))
     if known := read_failure(failure):  # not for a result that is not of our making
         shown["answer"] = _answer(known) | _other_mistakes(known)
         if known.blame:
@@ -144,6 +145,19 @@ def _cut(value: Any, depth: int = 4) -> Any:
     return cut_lines(value) if isinstance(value, str) else value
 
 
+def _repeat(command: str, recipe: Any) -> dict[str, str]:
+    """Return the command that repeats a stored run, and what it needs, if anything."""
+    match upgrade_recipe(recipe):
+        case {"mode": {"schedule": int(version)}}:
+            repeat, *needs = repeat_lines(upgrade_command(command), version)
+        case _:
+            repeat, needs = command, []
+    shown = {"repeat": rename_tests(repeat)}
+    if needs:
+        shown["repeat_needs"] = "; ".join(needs)
+    return shown
+
+
 def _answer(known: Failure) -> dict[str, Any]:
     """Return the cause as the console says it."""
     label, text = cause_of(known)
@@ -174,7 +188,7 @@ def _other_mistakes(known: Failure) -> dict[str, Any]:
             "source": msgspec.to_builtins(listing(step.code)),
             "advice": step.advice,
         }
-        for step in (known.explanation.all_findings if known.explanation else ())
+        for step in (known.explanation.findings if known.explanation else ())
     ]
     return {
         name: value for name, value in (("findings", findings), ("also_seen", other_steps(known))) if value

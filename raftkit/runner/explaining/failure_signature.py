@@ -22,10 +22,8 @@ from raftkit.model.failure_kinds import Trait, has_trait, is_crash
 from raftkit.model.stack_text import StackFrame, stack_frames
 from raftkit.report.failure.crash_rows import own_frames
 from raftkit.support.processes.stacks import folder_of
-from raftkit.support.stored_texts import place_without_lines, variant_in_shape
 from raftkit.support.text import without_numbers
 
-VERSION = 2
 MOST_CALLERS = 3
 """Enough to get from ``at`` through ``termAt`` and ``lastTerm`` to the line that has asked."""
 
@@ -41,7 +39,6 @@ class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=
         shape: The failure's variant without its numbers; empty where the place says enough.
         summary: The failure's sentence, from this run.
         moment_ns: When, on the lab clock.
-        version: In version 1, ``shape`` was the summary without its numbers, and there were no ``functions``.
     """
 
     kind: str
@@ -51,7 +48,6 @@ class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=
     shape: str = ""
     summary: str = ""
     moment_ns: int = 0
-    version: int = 1
 
     @classmethod
     def of(
@@ -68,23 +64,17 @@ class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=
             shape="" if place else without_numbers(failure.variant),
             summary=failure.summary,
             moment_ns=failure.any_evidence.rule_broken_ns or moment_ns,
-            version=VERSION,
         )
 
     @property
     def key(self) -> tuple[str, str, str]:
         """Equal for failures that belong together."""
-        return self.kind, self.place, self.callers or self._shape
-
-    @property
-    def _shape(self) -> str:
-        return variant_in_shape(self.kind, self.shape) if self.version < VERSION else self.shape
+        return self.kind, self.place, self.callers or self.shape
 
     @property
     def key_without_lines(self) -> tuple[str, str, str]:
         """Equal for such failures even in two versions of an implementation, whose lines have moved."""
-        kind, place, shape = self.kind, self.place, self._shape
-        return kind, place_without_lines(place) if self.version < VERSION else self.functions or place, shape
+        return self.kind, self.functions or self.place, self.shape
 
 
 def failure_signature(result: Result, implementation: str) -> FailureSignature | None:

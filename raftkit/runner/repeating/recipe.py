@@ -2,7 +2,6 @@
 
 import hashlib
 import platform
-import re
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -11,12 +10,14 @@ import msgspec
 
 import raftkit
 from raftkit.errors import ContractError, NoSuchRun
-from raftkit.model import Limits, RunMode, with_stored_schedule
+from raftkit.model import Failure, Limits, Result, RunMode
 from raftkit.model.log_levels import LogLevel
-from raftkit.report.reported_result import repeat_stored
 from raftkit.runner.repeating.one_version import suite_text
-from raftkit.runner.repeating.tested_source import Implementation, find_location, text_digest
+from raftkit.runner.repeating.tested_source import Implementation, find_location
+from raftkit.stored.failure import read_failure
+from raftkit.stored.recipe import upgrade_command, upgrade_recipe
 from raftkit.support.paths import RESULT_FILE
+from raftkit.support.run_names import command_from_here
 
 SUITE_COPY = "suite.yaml"
 """The suite's text as it was, in the failure's folder."""
@@ -46,7 +47,7 @@ class Recipe:
 
 
 class SavedFailure(msgspec.Struct, kw_only=True):
-    """A failure's ``result.json``, as far as a replay needs it; ``recipe`` is None in those of an old raftkit."""
+    """A failure's ``result.json``, as far as a replay needs it."""
 
     id: str
     verdict: str
@@ -63,8 +64,28 @@ class SavedFailure(msgspec.Struct, kw_only=True):
     trace_file: str = ""
     started_in: str = ""
     hidden_log_level: LogLevel = msgspec.UNSET
-    failure: dict[str, Any] | None = None
+    stored_failure: dict[str, Any] | None = msgspec.field(default=None, name="failure")
     recipe: Recipe | None = None
+
+    @property
+    def failure(self) -> Failure | None:
+        """It is decoded only on demand, and a damaged one does not keep the rest from being read."""
+        return read_failure(self.stored_failure)
+
+    @property
+    def kind(self) -> str:
+        """The kind of its failure; empty if it has none."""
+        return str((self.stored_failure or {}).get("kind", ""))
+
+    @property
+    def is_of_other_simulator(self) -> bool:
+        return self.recipe is not None and self.recipe.mode.is_of_other_simulator
+
+    def fails_like(self, result: Result) -> bool:
+        """Whether another run has the same verdict, and the same kind of failure."""
+        if result.failure is None or result.verdict.is_fine:
+            return False
+        return (result.verdict.value, result.failure.kind) == (self.verdict, self.kind)
 
 
 def _go_version(spec: str) -> str:
@@ -118,28 +139,12 @@ def load_failure(folder: Path) -> SavedFailure:
     file = folder / RESULT_FILE
     try:
         stored = msgspec.json.decode(file.read_bytes(), type=dict)
-        run = with_stored_schedule(stored.get("recipe"))
-        saved = msgspec.convert(stored | {"recipe": run}, SavedFailure)
-        return msgspec.structs.replace(
-            saved, repeat=repeat_stored(saved.repeat, run, str(stored.get("started_in", "")))
-        )
+        saved = msgspec.convert(stored | {"recipe": upgrade_recipe(stored.get("recipe"))}, SavedFailure)
+        saved.repeat = command_from_here(upgrade_command(saved.repeat), saved.started_in)
+        return saved
     except OSError as error:
         raise NoSuchRun(
             f"{file} cannot be read: {error.strerror}", advice="`raftkit runs` lists the stored sessions"
         ) from None
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise NoSuchRun(f"{file} is damaged: {error}") from None
-
-
-def is_recorded_suite(suite: Path, digest: str) -> bool:
-    """Whether a suite has the text with this digest, or has only got ``other_sizes`` at its end, as 2A to 2C have.
-
-    That field changes no run that was possible without it.
-    """
-    present = text_digest(suite)
-    if present in (digest, ""):
-        return present == digest
-    before, field, after = suite.read_bytes().partition(b"\nother_sizes:\n")
-    is_last_field = bool(field) and re.search(rb"^[^\s#]", after, re.MULTILINE) is None
-    earlier, _, heading = before.rpartition(b"\n")
-    return is_last_field and heading.startswith(b"#") and hashlib.sha256(earlier).hexdigest() == digest

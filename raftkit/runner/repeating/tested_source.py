@@ -78,8 +78,6 @@ class Implementation:
         files: SHA-256 of its files, by their names; the file itself comes first.
         go: The version of Go that builds it, as ``go1.22.12``. With another, a seed gives another run.
         settings: Those of Go that choose among its files, as ``{"GOFLAGS": "-tags=debug"}``.
-        scope: None in a record of a release up to 1.2.0, whose files are those of :func:`whole_folder`.
-        has_app_data: False in a record of a release up to 1.7.0, which lacks an app's ``.env`` and data files.
     """
 
     named: str
@@ -87,8 +85,7 @@ class Implementation:
     files: dict[str, str] = field(default_factory=dict)
     go: str = ""
     settings: dict[str, str] = field(default_factory=dict)
-    scope: SourceScope | None = None
-    has_app_data: bool = False
+    scope: SourceScope = TRUSTED
 
     @property
     def digest(self) -> str:
@@ -99,27 +96,11 @@ class Implementation:
     @property
     def changed_files(self) -> list[str]:
         """The files, and then the settings, that are not what they were."""
-        if self.scope is None:
-            return self._used_among(self.changed_in_folder)
         if (source := find_source(self.spec, self.scope)) is None:
             return list(self.files)
         # A file that is no longer imported has not changed for that: the one that imported it has.
         now = replace(source, inputs=[*(source.root / name for name in self.files), *source.inputs]).hashes()
-        if not self.has_app_data and not source.go:
-            now = {name: now[name] for name in now if name in self.files or not name.endswith(APP_DATA)}
         return _differing(self.files, now) + (_differing(self.settings, source.settings) if source.go else [])
-
-    @property
-    def changed_in_folder(self) -> list[str]:
-        """Of an old record, all files that have changed, also neighbours that the implementation does not use."""
-        return _differing(self.files, whole_folder(self.spec).files)
-
-    def _used_among(self, changed: list[str]) -> list[str]:
-        if not changed or (source := find_source(self.spec, None)) is None:
-            return changed
-        used = {os.path.relpath(path, source.root) for path in source.inputs}
-        # A Go file that was removed shows only by the folder of its package.
-        return [name for name in changed if {name, os.path.dirname(name)} & used]
 
     def has_same_code(self, other: "Implementation") -> bool:
         """Whether two versions have the same texts. Only the name of the main file may differ."""
@@ -137,17 +118,7 @@ def implementation(named: str, spec: str, scope: SourceScope = TRUSTED) -> Imple
         go=source.go,
         settings=source.settings,
         scope=scope,
-        has_app_data=True,
     )
-
-
-def whole_folder(spec: str) -> Implementation:
-    """Make the record as releases up to 1.2.0 did: all code in the folder or the module, whether it is used or not."""
-    if (location := find_location(spec)) is None:
-        return Implementation(named="", spec=spec)
-    root = location.roots[0]
-    files = [*location.language.sources(location.path, root), *sorted(Path(spec).glob("*_test.go"))]
-    return Implementation(named="", spec=spec, files=SourceOnDisk(root, files).hashes())
 
 
 def find_location(spec: str) -> Location | None:
@@ -159,21 +130,18 @@ def find_location(spec: str) -> Location | None:
         return None
 
 
-def find_source(spec: str, scope: SourceScope | None) -> SourceOnDisk | None:
-    """Find what an implementation consists of; None if it is gone, or too broken to be recognised.
-
-    An old record has no scope, so its code may be untrusted, and Go is not asked.
-    """
+def find_source(spec: str, scope: SourceScope) -> SourceOnDisk | None:
+    """Find what an implementation consists of; None if it is gone, or too broken to be recognised."""
     if (location := find_location(spec)) is None:
         return None
     root = location.roots[0]
-    if scope and scope.with_service:
+    if scope.with_service:
         with suppress(ContractError):  # the tests of the service will say so
             location = locate(spec, service=True)
     if location.language.is_package:
         return _go_source(location, scope)
     if Ability.INLINE in location.language.can:
-        return SourceOnDisk(root, _python_inputs(location, isolate=not scope or scope.isolate))
+        return SourceOnDisk(root, _python_inputs(location, isolate=scope.isolate))
     return SourceOnDisk(root, [*location.language.sources(location.path, root), root])
 
 
@@ -207,16 +175,14 @@ def _names_file(code: str, name: str) -> bool:
     return name in code and re.search(rf"(?<![\w.-]){re.escape(name)}(?![\w(])", code) is not None
 
 
-def _go_source(location: Location, scope: SourceScope | None) -> SourceOnDisk:
+def _go_source(location: Location, scope: SourceScope) -> SourceOnDisk:
     from raftkit.worlds.go import SOURCE_NAMES, GoSource, toolchain_for  # slow to import
 
-    isolate = scope is not None and scope.isolate
     if location.path.name.endswith("_test.go"):
-        source = GoSource.of_tests(location.path, isolate=isolate)
+        source = GoSource.of_tests(location.path, isolate=scope.isolate)
     else:
-        source = GoSource.of_lab(location, isolate=isolate)
-    listed = source.inputs() if scope else source.found_by_patterns()
-    built = (path.parent if path.name == SOURCE_NAMES else path for path in listed)
+        source = GoSource.of_lab(location, isolate=scope.isolate)
+    built = (path.parent if path.name == SOURCE_NAMES else path for path in source.inputs())
     inputs = [location.path, *built, *source.test_data()]
     try:
         toolchain = toolchain_for(source.root)

@@ -81,12 +81,12 @@ class Watch:
 
     def _entries(self) -> list[FailedRuns]:
         def is_of_this_mode(entry: FailedRuns) -> bool:
-            ours, theirs = self._mode, entry.mode
+            ours, theirs = self._mode, entry.mode.for_new_run()
             if entry.is_finding:  # raftkit has chosen these options itself
                 ours = replace(
                     ours,
                     checks_rules=theirs.checks_rules,
-                    harsh=theirs.harsh,
+                    condition=theirs.condition,
                     fail_on_remarks=theirs.fail_on_remarks,
                 )
             return ours == theirs

@@ -91,12 +91,11 @@ class FurtherRunWorker:
         """Make a run as ``--oracles all`` would."""
         program = self.tests.program
         mode = replace(task.mode.under(check.condition), checks_rules=True)
-        is_first_run_again = check.seed == task.seed and mode.harsh == task.mode.harsh
+        is_first_run_again = check.seed == task.seed and mode.condition == task.mode.condition
         # Without taps, only the tester can judge. It may fail another run, but it has just passed this one.
         if is_first_run_again and program.tapped is None:
             return CheckedRun(
                 has_oracles=False,
-                rules=0,
                 blind_spot=program.why_untapped,
                 skipped_checks=tuple(sorted(program.skipped_checks)),
             )
@@ -114,7 +113,7 @@ class FurtherRunWorker:
         mode = replace(task.mode.under(harsh_run.condition), checks_rules=False)
         made = self._make_and_measure(task, harsh_run, mode, ForVariation())
         record = CheckedRun(
-            seed=harsh_run.seed, has_pauses=True, condition=mode.named_condition, has_oracles=False, rules=0
+            seed=harsh_run.seed, has_pauses=True, condition=mode.named_condition, has_oracles=False
         )
         return made.completed(record, harsh_run.turn)
 
@@ -170,7 +169,7 @@ def _not_made(further_run: FurtherRun, change: SourceChanged) -> CheckedRun:
         case RefusedVotesRun():
             return left_out(str(change), REFUSED_VOTES)
     skipped = tuple(sorted(all_checks()))
-    return CheckedRun(has_oracles=False, rules=0, blind_spot=str(change), skipped_checks=skipped)
+    return CheckedRun(has_oracles=False, blind_spot=str(change), skipped_checks=skipped)
 
 
 def _without_findings(run: GoTestRun) -> GoTestRun:

@@ -86,7 +86,7 @@ class GoTestWorker:
             yield SeedRuns(
                 mode=mode,
                 purpose=purpose,
-                program=self.program.under(mode.harshness),
+                program=self.program.under(mode.condition),
                 run_program=run_program,
                 checker=self.checker(task.mode),
             )
@@ -156,7 +156,6 @@ def extent_of_check(run: GoTestRun, mode: RunMode) -> CheckedRun:
         has_pauses=run.is_harsh,
         condition=mode.named_condition if run.is_harsh else None,
         has_oracles=run.program.tapped is not None,
-        rules=0,
         blind_spot=run.program.why_untapped,
         skipped_checks=tuple(sorted(run.program.skipped_checks)),
     )

@@ -15,6 +15,7 @@ from raftkit.runs.open_failures._repeats import (
     find_repeats,
     next_after_repeat,
     none_has_failed,
+    other_simulator_notes,
     repeat_notes,
     with_changes,
 )
@@ -28,6 +29,7 @@ __all__ = [
     "next_after_repeat",
     "none_has_failed",
     "open_entries",
+    "other_simulator_notes",
     "remember",
     "repeat_notes",
     "whole_command",

@@ -17,7 +17,7 @@ Run = tuple[str, int]
 
 
 class FailedRuns(msgspec.Struct, frozen=True, kw_only=True):
-    """The runs of one command that have not passed since. The whole file of release 1.3.0 is one such entry.
+    """The runs of one command that have not passed since.
 
     Attributes:
         named: The implementation as the user has named it, in the folder ``started_in``.

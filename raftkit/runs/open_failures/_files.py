@@ -14,6 +14,8 @@ import msgspec
 from raftkit.errors import NothingToRepeat
 from raftkit.runs.open_failures._entries import Command, FailedRuns
 from raftkit.runs.open_failures._outcomes import Outcomes
+from raftkit.stored.format_number import NewerFormat
+from raftkit.stored.open_failures import OPEN_FAILURES_FORMAT, upgrade_open_failures
 from raftkit.support.files import AtomicFile
 from raftkit.support.paths import RUNS, file_in, relative_path
 from raftkit.support.run_names import runs_folders
@@ -30,6 +32,7 @@ class StoredRecord(msgspec.Struct, frozen=True):
 
     folder: str
     entries: list[FailedRuns]
+    format: int = OPEN_FAILURES_FORMAT
 
 
 class DamagedRecord(NothingToRepeat):
@@ -108,12 +111,12 @@ def _read(file: Path) -> list[FailedRuns]:
         return []
     try:
         stored = msgspec.json.decode(file.read_bytes(), type=dict)
-        if "entries" not in stored:  # release 1.3.0 has kept only one
-            stored = {"folder": stored.get("started_in"), "entries": [stored]}
-        record = msgspec.convert(stored, StoredRecord)
+        record = msgspec.convert(upgrade_open_failures(stored), StoredRecord)
         return [_moved(entry, record.folder, _folder_of(file)) for entry in record.entries]
     except OSError as error:
         raise DamagedRecord(file, f"cannot be read ({error.strerror})") from None
+    except NewerFormat as error:
+        raise DamagedRecord(file, f"cannot be read ({error})") from None
     except (msgspec.DecodeError, ValueError, RecursionError):
         raise DamagedRecord(file, "is damaged") from None
 

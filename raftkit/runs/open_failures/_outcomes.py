@@ -5,7 +5,7 @@ fails again, it moves to the entry of the new command.
 
 After an edit, a seed may take another path, and the seeds of bugs that were fixed long ago must not pile up. So a run
 then also leaves when its test has run with as many new seeds as it took to find it: one for an everyday failure, but
-500 for that of a hunt of 500. The same holds for a finding.
+500 for that of a hunt of 500. The same holds for a finding. Another simulator version counts as an edit.
 """
 
 from collections import Counter
@@ -14,7 +14,7 @@ from dataclasses import astuple, replace
 
 import msgspec
 
-from raftkit.model import SIMULATOR_VERSION, OracleSet, RunMode, Verdict
+from raftkit.model import OracleSet, RunMode, Verdict
 from raftkit.runs.open_failures._entries import FailedRuns, Run
 from raftkit.runs.options import mode_options
 
@@ -121,7 +121,7 @@ class Outcomes:
 
     def _found_again(self, entry: FailedRuns, finding: FailedRuns) -> set[Run]:
         """Return the runs that a new finding replaces: the same ones or, after an edit, outdated ones of its tests."""
-        if not entry.is_finding or (entry.spec, entry.mode) != (finding.spec, finding.mode):
+        if not entry.is_finding or (entry.spec, entry.mode.for_new_run()) != (finding.spec, finding.mode):
             return set()
         others = entry.among(finding.failed).runs if _is_edited(entry, finding) else set()
         known = {run for run in others if run in self._made_again or self._is_outdated(entry, run)}
@@ -130,6 +130,8 @@ class Outcomes:
 
 def _is_edited(entry: FailedRuns, command: FailedRuns) -> bool:
     """Only files that both have read count: ``--isolate`` reads fewer, and a test of a service more."""
+    if entry.mode.is_of_other_simulator:
+        return True
     return any(command.files.get(name, digest) != digest for name, digest in entry.files.items())
 
 
@@ -146,12 +148,9 @@ def _has_options_of(entry: FailedRuns, command: FailedRuns) -> bool:
         now.oracles not in (before.oracles, OracleSet.ALL)
         or (now.calm and not before.calm)
         or (before.holds_calls and not now.holds_calls)
-        or now.schedule not in (before.schedule, SIMULATOR_VERSION)
     )
     # After an edit, a pass counts without the log level, which the user has mostly added only to see more.
-    needed = mode_options(
-        replace(before, schedule=SIMULATOR_VERSION, holds_calls=True, log_level=msgspec.UNSET)
-    )
+    needed = mode_options(replace(before, holds_calls=True, log_level=msgspec.UNSET))
     return not is_milder and set(needed) <= set(mode_options(now))
 
 

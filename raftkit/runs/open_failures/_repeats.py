@@ -13,6 +13,7 @@ import msgspec
 
 from raftkit.errors import NothingToRepeat
 from raftkit.model import Limits, RunMode
+from raftkit.report.other_simulator import both_versions
 from raftkit.runs.open_failures._entries import Command, FailedRuns
 from raftkit.runs.open_failures._files import open_entries, stored_entries
 from raftkit.runs.options import gotest_options, run_options
@@ -69,6 +70,17 @@ def repeat_notes(command: Command, repeat: FailedRuns) -> list[str]:
     return notes
 
 
+def other_simulator_notes(command: Command, repeat: FailedRuns) -> list[str]:
+    """Return the lines that warn of a repeat whose seeds have failed with another simulator version."""
+    for entry in open_entries(command):
+        if entry.mode.is_of_other_simulator and entry.spec == repeat.spec and entry.runs & repeat.runs:
+            return [
+                f"note: these seeds failed with {both_versions(entry.mode.schedule)}",
+                "note: they give different runs today, so a pass proves little",
+            ]
+    return []
+
+
 def next_after_repeat(command: Command, repeat: FailedRuns) -> str:
     """Return the line that follows when the repeated tests have passed."""
     left = open_entries(command)
@@ -86,7 +98,7 @@ def next_after_repeat(command: Command, repeat: FailedRuns) -> str:
 
 
 def _settings(entry: FailedRuns) -> tuple[object, ...]:
-    return entry.spec, entry.mode, entry.limits, entry.check_determinism
+    return entry.spec, entry.mode.for_new_run(), entry.limits, entry.check_determinism
 
 
 def _merged(entries: Iterable[FailedRuns]) -> list[FailedRuns]:

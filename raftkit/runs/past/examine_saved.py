@@ -22,7 +22,6 @@ from raftkit.runs.past.failure_folder import replace_failure
 from raftkit.runs.past.history import SavedRun
 from raftkit.runs.past.replay import plan_replay
 from raftkit.support.paths import RESULT_FILE, TRACE_FILE, states_file
-from raftkit.support.stored_texts import read_failure
 
 
 class UnexaminedFailure:
@@ -102,5 +101,5 @@ def result_to_repeat(kept: SavedFailure, trace: Path) -> Result:
         slow_ns=round(kept.slow_seconds * SECOND),
         trace_digest=kept.trace_digest,
         trace_file=str(trace),
-        failure=read_failure(kept.failure),
+        failure=kept.failure,
     )

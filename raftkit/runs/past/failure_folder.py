@@ -32,9 +32,8 @@ def write_failure_folder(folder: Path, record: ReportedResult, recipe: Recipe) -
     """
     folder = Path(os.path.abspath(folder))
     folder.mkdir(parents=True, exist_ok=True)
-    # The script outlives this release, and a later one may have another default.
-    schedule = "" if "--schedule" in record.repeat else f" --schedule={recipe.mode.schedule}"
-    pinned = replace(record, repeat=record.repeat + schedule)
+    # The script outlives this release, and a later one must refuse it if the seed gives another run there.
+    pinned = replace(record, repeat=f"{record.repeat} --schedule={recipe.mode.schedule}")
     _write_script(folder / SCRIPT_FILE, pinned, _needed_files(folder, recipe), recipe.implementation.go)
     if (
         recipe.suite and Path(recipe.suite) != folder / SUITE_COPY

@@ -15,14 +15,18 @@ from typing import Any
 import msgspec
 
 from raftkit.errors import NoSuchRun
-from raftkit.model import Verdict
+from raftkit.model import Failure, Verdict
 from raftkit.model.harshness import Harshness
 from raftkit.report.checks.check_extent import CheckExtent
 from raftkit.report.ending import RunVerdict
 from raftkit.report.failure.side_failure import ReportedSideFailure
 from raftkit.report.files.report_files import LOST_SUFFIX
+from raftkit.stored.failure import read_failure
+from raftkit.stored.recipe import upgrade_command, upgrade_recipe
+from raftkit.stored.session import upgrade_session
 from raftkit.support.paths import RESULT_FILE, RUNS, TRACE_FILE
 from raftkit.support.run_names import (
+    command_from_here,
     run_argument,
 )
 
@@ -44,7 +48,10 @@ class NotJudgedReport(msgspec.Struct):
 
 
 class TestReport(msgspec.Struct):
-    """One test in a run's report; a field that is missing has its default."""
+    """One test in a run's report; a field that is missing has its default.
+
+    A report can have thousands, and few are shown. So the three ``stored`` fields are upgraded only on demand.
+    """
 
     __test__ = False
     id: str = "?"
@@ -57,14 +64,27 @@ class TestReport(msgspec.Struct):
     wall_seconds: float = 0.0
     cpu_seconds: float = 0.0
     trace_file: str = ""
-    repeat: str = ""
+    stored_repeat: str = msgspec.field(default="", name="repeat")
     started_in: str = ""
     folder: str = ""
     warnings: tuple[str, ...] = ()
     not_judged: tuple[NotJudgedReport, ...] = ()
     drawn: str = ""
-    failure: dict[str, Any] | None = None
-    recipe: dict[str, Any] | None = None
+    stored_failure: dict[str, Any] | None = msgspec.field(default=None, name="failure")
+    stored_recipe: dict[str, Any] | None = msgspec.field(default=None, name="recipe")
+
+    @property
+    def repeat(self) -> str:
+        """The command that runs its seed with this raftkit, from the current folder."""
+        return command_from_here(upgrade_command(self.stored_repeat), self.started_in)
+
+    @property
+    def failure(self) -> Failure | None:
+        return read_failure(self.stored_failure)
+
+    @property
+    def recipe_json(self) -> Any:
+        return upgrade_recipe(self.stored_recipe)
 
     @property
     def name(self) -> str:
@@ -105,9 +125,11 @@ class RunReport(msgspec.Struct):
     """What ``run.json`` says. A batch counts all of its runs, and lists those that left a folder."""
 
     implementation: str = "?"
+    schedule: int = 0
+    """Its simulator version; 0 only before an upgrade."""
     verdict: str = "?"
     counts: dict[str, int] = msgspec.field(default_factory=dict)
-    """Those of the last line. Releases up to 1.2.0 have stored only the next three."""
+    """Those of the last line."""
     passed: int = 0
     failed: int = 0
     inconclusive: int = 0
@@ -117,25 +139,14 @@ class RunReport(msgspec.Struct):
     """The process that makes a batch. After ``--resume``, it is not the one in the folder's name."""
     tests: list[TestReport] = msgspec.field(default_factory=list)
     defects: list[DefectReport] = msgspec.field(default_factory=list)
-    """The one to start with comes first. A run that has not ended has none, and neither has one of an older version."""
+    """The one to start with comes first. A run that has not ended has none."""
     checked: CheckExtent | None = None
-    """Releases up to 1.4.0 have stored only the next number for a batch."""
     checked_runs: int = 0
     """The further runs of a hunt. They are in none of the counts above."""
     findings: list[FindingReport] = msgspec.field(default_factory=list)
     side_failure: ReportedSideFailure | None = None
     excused_parts: tuple[str, ...] = ()
     skipped_checks: tuple[str, ...] = ()
-    """Releases up to 1.6.0 have stored them only with each listed test."""
-
-    @property
-    def all_skipped_checks(self) -> list[str]:
-        """The names of the skipped checks, sorted, whichever release has stored them."""
-        names = set(self.skipped_checks)
-        for test in self.tests:
-            for unread in test.not_judged:
-                names.update(unread.oracles)
-        return sorted(names)
 
     @property
     def count(self) -> int:
@@ -145,8 +156,6 @@ class RunReport(msgspec.Struct):
     @property
     def share_passed(self) -> tuple[int, int]:
         """How many runs have passed, and of how many. As in the table of a run, the applicable ones count."""
-        if not self.counts:
-            return self.passed, self.count
         return self.counts.get("passed", 0), sum(self.counts.values()) - self.counts.get("not_applicable", 0)
 
     @property
@@ -182,7 +191,7 @@ class SavedRun:
     def report(self) -> RunReport | None:
         """Its ``run.json``, or None if that cannot be read."""
         if not self._report:
-            self._report.append(_decoded(self.path / RUN_FILE, RunReport))
+            self._report.append(_read_report(self.path / RUN_FILE))
         return self._report[0]
 
     @property
@@ -257,7 +266,7 @@ class SavedRun:
     def is_gotest(self, case: str) -> bool:
         """Whether a test of this run is a Go package's own."""
         result = _decoded(self.path / case / RESULT_FILE, TestReport)
-        return result is not None and result.recipe is not None and result.recipe.get("suite") == ""
+        return result is not None and (result.stored_recipe or {}).get("suite") == ""
 
     def load_test(self, test: TestReport) -> TestReport:
         """Return what is known of a listed test: its own folder may say more than the list does."""
@@ -309,6 +318,17 @@ def _folders(path: Path, *, with_links: bool = False) -> list[str]:
             return [entry.name for entry in entries if entry.is_dir(follow_symlinks=with_links)]
     except OSError:
         return []
+
+
+def _read_report(file: Path) -> RunReport | None:
+    """Decoding straight into the class is much faster, so only an old report is read a second time."""
+    report: RunReport | None = _decoded(file, RunReport)
+    if report is None or report.schedule:
+        return report
+    try:
+        return msgspec.convert(upgrade_session(msgspec.json.decode(file.read_bytes())), RunReport)
+    except (OSError, msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+        return None
 
 
 def _decoded(path: Path, kind: type[Any]) -> Any:

@@ -29,7 +29,6 @@ from raftkit.runner.repeating.recipe import load_failure
 from raftkit.runs.past.log_source import STDIN, open_source
 from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import OUTPUT_FILE, TRACE_FILE
-from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import sanitize_line
 from raftkit.trace import TraceError, read_trace
 
@@ -122,7 +121,7 @@ def _opens_at_failure(source: str, wanted: LogFilter) -> bool:
 
 def _wrong_step(source: str, wanted: LogFilter) -> Line | None:
     """A line across the page for the wrong step of a failure. In a long test it may be far from the end."""
-    failure = read_failure(load_failure(Path(source).parent).failure) if source.endswith(".jsonl") else None
+    failure = load_failure(Path(source).parent).failure if source.endswith(".jsonl") else None
     known = failure.explanation if failure else None
     if known is None or not known.cause_line or known.copy_reply:
         return None

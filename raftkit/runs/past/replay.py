@@ -8,6 +8,7 @@ from pathlib import Path
 
 from raftkit.errors import NoSuchRun
 from raftkit.model import TOTAL_LIMIT, Clock, Result, Verdict
+from raftkit.report.other_simulator import both_versions
 from raftkit.report.trace_diff import FirstDifference, compare
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
@@ -15,7 +16,6 @@ from raftkit.runner.repeating.recipe import (
     SUITE_COPY,
     Recipe,
     SavedFailure,
-    is_recorded_suite,
     load_failure,
     use_recorded_go,
 )
@@ -27,7 +27,7 @@ from raftkit.runner.repeating.tested_source import (
 from raftkit.runner.request import GO_TEST_REMARKS, RunRequest
 from raftkit.runs.past.history import SavedRun
 from raftkit.support.paths import TRACE_FILE, relative_path
-from raftkit.support.stored_texts import read_failure
+from raftkit.support.run_names import current_folder, run_argument
 from raftkit.trace import TestEnded
 
 
@@ -52,21 +52,27 @@ class ReplayPlan:
     def is_of_finding(self) -> bool:
         """Whether a checked or slow run has failed. Few seeds may show its mistake, and any edit changes which."""
         mode, is_gotest = self.request.mode, not self.request.suite
-        return bool(mode.sought_step) or (is_gotest and (mode.checks_rules or bool(mode.harsh)))
+        return bool(mode.sought_step) or (is_gotest and (mode.checks_rules or bool(mode.condition)))
 
     @property
     def about(self) -> RunInfo:
         """What a result says of the test when its child no longer can."""
         return RunInfo(part=self.kept.part, title=self.kept.title, servers=self.kept.servers)
 
+    def without_isolation(self) -> "ReplayPlan":
+        """Return the plan for a user who trusts the code."""
+        mode = replace(self.request.mode, isolate=False)
+        return replace(self, request=replace(self.request, mode=mode))
 
-def plan_replay(run: SavedRun, *, named: str = "", spec: str = "") -> ReplayPlan:
+
+def plan_replay(run: SavedRun, *, named: str = "", spec: str = "", as_new_run: bool = False) -> ReplayPlan:
     """Look up a failure.
 
     Args:
         run: The failure, or a run whose first failure is meant.
         named: Another implementation to run it with, as the user named it.
         spec: The same, absolute.
+        as_new_run: As for :func:`replayable_recipe`.
 
     Raises:
         NoSuchRun: There is no failure, or too little is known of it.
@@ -78,14 +84,11 @@ def plan_replay(run: SavedRun, *, named: str = "", spec: str = "") -> ReplayPlan
             f"{kept.id} is one of the lab's own tests, and raftkit cannot change or stop their steps",
             advice=f"`raftkit replay {shlex.quote(relative_path(str(folder)))}` reruns it unchanged",
         )
-    recipe = replayable_recipe(kept, folder)
-    if spec:
-        tested = Implementation(named=named, spec=spec)
-        changes = [f"this is another implementation: {named}"]
-    else:
-        tested = recipe.implementation
-        changes = changes_since(tested)
-    changes += (other_go := use_recorded_go(recipe.implementation, spec))
+    recipe = replayable_recipe(kept, folder, as_new_run=as_new_run)
+    tested = Implementation(named=named, spec=spec) if spec else recipe.implementation
+    changes = changes_for_replay(kept, named if spec else "")
+    other_go = [] if as_new_run else use_recorded_go(recipe.implementation, spec)
+    changes += other_go
     request = RunRequest(
         suite=str(_suite(recipe, folder, changes)),
         test=kept.id,
@@ -93,25 +96,32 @@ def plan_replay(run: SavedRun, *, named: str = "", spec: str = "") -> ReplayPlan
         seed=recipe.seed,
         limits=recipe.limits,
         mode=recipe.mode,
-        asks_go_test=str((kept.failure or {}).get("kind")) in GO_TEST_REMARKS,
+        asks_go_test=kept.kind in GO_TEST_REMARKS,
     )
-    return ReplayPlan(
-        kept=kept, named=tested.named, request=request, changes=changes, has_other_go=bool(other_go)
-    )
+    if not spec:
+        # A new run stores this name along with the current folder, which may not be that of the old session.
+        is_named_elsewhere = as_new_run and kept.started_in not in ("", current_folder())
+        named = tested.spec if is_named_elsewhere else tested.named
+    return ReplayPlan(kept=kept, named=named, request=request, changes=changes, has_other_go=bool(other_go))
 
 
-def replayable_recipe(kept: SavedFailure, folder: Path) -> Recipe:
+def replayable_recipe(kept: SavedFailure, folder: Path, *, as_new_run: bool = False) -> Recipe:
     """Return what a failure follows from.
+
+    Every second run of a stored failure gets its recipe here, so none can pass for a run of another simulator version.
+
+    Args:
+        as_new_run: Whether the caller takes the run for a new one, and stores it elsewhere. Then any version will do.
 
     Raises:
         NoSuchRun: That is not known, or does not repeat the failure.
     """
     if kept.recipe is None:
         raise NoSuchRun(
-            f"{folder.name} was saved by an older raftkit, and some data that a replay needs is missing",
+            f"{folder.name} lacks the data that a replay needs",
             advice=kept.repeat,
         )
-    if kept.failure is not None and kept.failure.get("kind") == TOTAL_LIMIT:
+    if kept.kind == TOTAL_LIMIT:
         raise NoSuchRun(
             f"{kept.id} itself did not fail: the total time limit was reached",
             advice=kept.repeat,
@@ -121,7 +131,38 @@ def replayable_recipe(kept: SavedFailure, folder: Path) -> Recipe:
             f"{kept.id} ran in real time, so raftkit cannot repeat this run exactly; you can only run the test again",
             advice=kept.repeat,
         )
+    if as_new_run:
+        return replace(kept.recipe, mode=kept.recipe.mode.for_new_run())
+    if kept.is_of_other_simulator:
+        raise NoSuchRun(
+            f"{kept.id} ran with {both_versions(kept.recipe.mode.schedule)}",
+            advice=f"`raftkit replay {run_argument(folder.parent, folder.name)}` makes a new run of its seed",
+        )
     return kept.recipe
+
+
+def changes_for_replay(kept: SavedFailure, other_implementation: str) -> list[str]:
+    """Say how the code of a replay differs from that of the failure.
+
+    Raises:
+        NoSuchRun: The implementation is gone.
+    """
+    assert kept.recipe is not None
+    if other_implementation:
+        return [f"this is another implementation: {other_implementation}"]
+    if kept.is_of_other_simulator:
+        # That release may have recorded other files, and the run differs whether or not they have changed.
+        _refuse_missing(kept.recipe.implementation)
+        return []
+    return changes_since(kept.recipe.implementation)
+
+
+def _refuse_missing(tested: Implementation) -> None:
+    if find_location(tested.spec) is None:
+        raise NoSuchRun(
+            f"the implementation is no longer there: {tested.spec}",
+            advice="add --impl and its new path",
+        )
 
 
 def changes_since(tested: Implementation, since: str = "the failure") -> list[str]:
@@ -130,13 +171,8 @@ def changes_since(tested: Implementation, since: str = "the failure") -> list[st
     Raises:
         NoSuchRun: The implementation is gone.
     """
-    if find_location(tested.spec) is None:
-        raise NoSuchRun(
-            f"the implementation is no longer there: {tested.spec}",
-            advice="add --impl and its new path",
-        )
-    # An old record does not say whether the service beside the Raft has run.
-    changed = tested.changed_files if tested.scope else tested.changed_in_folder
+    _refuse_missing(tested)
+    changed = tested.changed_files
     if not changed:
         return []
     others = f" and {len(changed) - 3} more files" if len(changed) > 3 else ""
@@ -145,17 +181,10 @@ def changes_since(tested: Implementation, since: str = "the failure") -> list[st
     ]
 
 
-def unchanged_text(kept: SavedFailure) -> str:
-    """Say that nothing has changed since a failure, as far as its record can tell."""
-    if kept.recipe is not None and kept.recipe.implementation.scope is None:
-        return "a library may have changed, but the files that the older raftkit recorded have not"
-    return "your files have not changed"
-
-
 def _suite(recipe: Recipe, folder: Path, changes: list[str]) -> Path:
     """The suite as it was: where it still lies, or else the copy."""
     there, copy = Path(recipe.suite), folder / SUITE_COPY
-    if is_recorded_suite(there, recipe.suite_digest):
+    if text_digest(there) == recipe.suite_digest:
         return there
     if text_digest(copy) != recipe.suite_digest:
         raise NoSuchRun(
@@ -205,7 +234,7 @@ class Replay(ReplayPlan):
         """Whether the run of a finding went another way before its wrong step. Then a pass does not show a fix."""
         if not self.is_of_finding or self.parting is None or self.parting.is_in_logs:
             return False
-        failure = read_failure(self.kept.failure)
+        failure = self.kept.failure
         moment = failure.code.moment if failure and failure.code else None
         wrong_ns = moment.at_ns if moment else failure.any_evidence.rule_broken_ns if failure else None
         next_events = (*self.parting.first[:1], *self.parting.second[:1])
@@ -241,10 +270,10 @@ def replay(
     """
     trace = run.trace
     failure = plan_replay(run, named=implementation_named, spec=spec)
-    request = replace(failure.request, trace_file=str(replay_file(run.path / run.selected_test)))
     if unlocked:
-        request = replace(request, mode=replace(request.mode, isolate=False))
-    return compared(replace(failure, request=request), _run(request, failure.about), trace)
+        failure = failure.without_isolation()
+    request = replace(failure.request, trace_file=str(replay_file(run.path / run.selected_test)))
+    return compared(replace(failure, request=request), run_and_examine(request, failure.about), trace)
 
 
 def compared(failure: ReplayPlan, result: Result, trace: Path) -> Replay:
@@ -261,7 +290,8 @@ def compared(failure: ReplayPlan, result: Result, trace: Path) -> Replay:
     )
 
 
-def _run(request: RunRequest, about: RunInfo) -> Result:
+def run_and_examine(request: RunRequest, about: RunInfo) -> Result:
+    """Make a run in a runner child of its own, and find the line if it fails."""
     with closing(RunnerClient()) as child:
         child.start()
         spec = child.check(request.implementation, isolate=request.mode.isolate)

@@ -3,7 +3,8 @@
 import shlex
 
 from raftkit.explain.server_names import blamed_headline
-from raftkit.model import Result, seconds
+from raftkit.model import SIMULATOR_VERSION, Result, seconds
+from raftkit.model.simulator_version import releases_with
 from raftkit.report.failure.short_failure import cause_and_code
 from raftkit.report.failure.source_listing import line_style
 from raftkit.report.reported_result import next_line
@@ -12,14 +13,14 @@ from raftkit.report.screen.terminal import open_screen
 from raftkit.report.trace_diff import DifferenceText, describe_difference
 from raftkit.runner.repeating.recipe import SavedFailure
 from raftkit.runs.options import gotest_options, mode_options, one_test_limits
-from raftkit.runs.past.replay import Replay, unchanged_text
+from raftkit.runs.past.replay import Replay, ReplayPlan
 from raftkit.runs.past.test_names import test_name
 from raftkit.runs.past.text import explanation_lines
 from raftkit.support.paths import relative_path
-from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import sanitize_line
 
 _Line = tuple[str, str]
+UNCHANGED = "your files have not changed"
 
 
 def replay_lines(done: Replay, *, is_brief: bool) -> list[_Line]:
@@ -84,14 +85,17 @@ def _repeated(done: Replay) -> list[_Line]:
     ]
 
 
-def _not_repeated(done: Replay, is_brief: bool) -> list[_Line]:
-
-    kept, result = done.kept, done.result
-    head = _plain(
-        f"    was: {sanitize_line(blamed_headline(kept.reason, read_failure(kept.failure))) or kept.verdict}",
+def _was_and_now(kept: SavedFailure, result: Result) -> list[_Line]:
+    return _plain(
+        f"    was: {sanitize_line(blamed_headline(kept.reason, kept.failure) or kept.verdict)}",
         f"    now: {_headline(result) or 'passed'}",
     )
-    head += _code_lines(done)
+
+
+def _not_repeated(done: Replay, is_brief: bool) -> list[_Line]:
+
+    result = done.result
+    head = _was_and_now(done.kept, result) + _code_lines(done)
     difference, lines = "the same trace, but a different verdict", []
     if done.parting is not None:
         told = describe_difference(done.parting)
@@ -109,27 +113,64 @@ def _not_repeated(done: Replay, is_brief: bool) -> list[_Line]:
             "both runs are identical"
         ]
     elif not (done.changes or done.request.suite):
-        lines += [f"{unchanged_text(done.kept)}: does the lab read files, or print addresses?"]
+        lines += [f"{UNCHANGED}: does the lab read files, or print addresses?"]
     elif not done.changes:
         lines += [
-            f"{unchanged_text(done.kept)} since the first run: to find the cause, run "
-            "`raftkit test --check-determinism`"
+            f"{UNCHANGED} since the first run: to find the cause, run `raftkit test --check-determinism`"
         ]
     lines += [f"more: {shlex.join(['raftkit', 'logs', relative_path(result.trace_file)])}"]
-    return head + _plain(*lines, *([_next_step(done)] if done.passes_now else []))
+    return head + _plain(*lines, *([other_seeds_line(done)] if done.passes_now else []))
 
 
-def _next_step(done: Replay) -> str:
-    """One seed proves little: a change to the code moves every later message."""
+def other_seeds_line(plan: ReplayPlan) -> str:
+    """Return the next step after a pass. One seed proves little: a change to the code moves every later message."""
 
-    request = done.request
+    request = plan.request
     if not request.suite:
         options = gotest_options(one_test_limits(request.limits), request.mode)
         return next_line(
-            "try other seeds", ["gotest", request.test, "--impl", done.named, *options, "-n", "100"]
+            "try other seeds", ["gotest", request.test, "--impl", plan.named, *options, "-n", "100"]
         )
     name = test_name(request.suite, request.test)
-    return next_line("try other seeds", ["stress", name, "--impl", done.named, *mode_options(request.mode)])
+    return next_line("try other seeds", ["stress", name, "--impl", plan.named, *mode_options(request.mode)])
+
+
+def new_run_notes(plan: ReplayPlan) -> list[_Line]:
+    """Return the lines before the new run of a seed that another simulator version has stored."""
+    kept, recipe = plan.kept, plan.kept.recipe
+    assert recipe is not None
+    version = recipe.mode.schedule
+    lines = [
+        f"raftkit: {plan.named}   {kept.id}, seed {kept.seed}",
+        f"note: raftkit {recipe.raftkit} stored this run, with simulator version {version}",
+        f"note: this raftkit has version {SIMULATOR_VERSION}, so it makes a new, different run of the seed",
+        f"note: to repeat the stored run, you need {releases_with(version)}",
+        *(f"note: {change}" for change in plan.changes),
+    ]
+    return _plain(*map(sanitize_line, lines))
+
+
+def new_run_lines(plan: ReplayPlan, result: Result, argument: str, *, shows_code: bool) -> list[_Line]:
+    """Return the lines after that run. Unless it has passed, commands find it by ``argument``."""
+    lines = _plain(heading(result.part, result.title), ending(result)) + _was_and_now(plan.kept, result)
+    if shows_code:
+        code = cause_and_code(
+            result.failure, plan.request.implementation, 4, open_screen().width, argument=argument
+        )
+        lines += [(line, line_style(line)) for line in code]
+    lines += _plain("")
+
+    why = sanitize_line(f"raftkit why {argument}")
+    if plan.kept.fails_like(result):
+        return [*lines, (f"REPEATED  the new run has the same kind of failure: {why}", "bold green")]
+    if not result.verdict.is_fine:
+        return [*lines, (f"NOT REPRODUCED  the new run ends in another way: {why}", "bold red")]
+    return [
+        *lines,
+        ("NOT REPRODUCED  the new run does not fail", "bold yellow"),
+        ("This proves little: a different run may simply miss the bug.", "yellow"),
+        (other_seeds_line(plan), ""),
+    ]
 
 
 def difference_lines(told: DifferenceText) -> list[str]:

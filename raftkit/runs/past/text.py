@@ -13,7 +13,7 @@ import msgspec
 
 from raftkit.errors import NoSuchRun
 from raftkit.explain.server_names import blamed_headline
-from raftkit.model import Blame, Failure, Result, Verdict, with_stored_schedule
+from raftkit.model import SIMULATOR_VERSION, Blame, Failure, Result, Verdict
 from raftkit.model.harshness import Harshness
 from raftkit.report.checks.check_summary import CheckSummary
 from raftkit.report.checks.finding_text import beside_defects, finding_rate, findings_above
@@ -24,19 +24,18 @@ from raftkit.report.failure.failure_layout import LABEL_WIDTH, decided_lines, fa
 from raftkit.report.failure.needs import load_needs
 from raftkit.report.failure.server_logs import server_logs
 from raftkit.report.failure.short_failure import WHOLE, Detail, cause_and_code, in_short
-from raftkit.report.reported_result import ReportedResult, repeat_stored
+from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen.defect_list import finding_row, why_command
 from raftkit.report.screen.last_screen import COLUMNS, closing_lines, count_rows, shrunk
 from raftkit.runner.repeating.recipe import Recipe
 from raftkit.runs.course_tests import gotest_command
 from raftkit.runs.past.history import AFTER_LOSS, RUN_NAME, FindingReport, RunReport, SavedRun, TestReport
+from raftkit.runs.past.session_defects import session_defects
 from raftkit.runs.past.store import is_under_way
-from raftkit.runs.past.stored_defects import stored_defects
 from raftkit.support.paths import OUTPUT_FILE, relative_path, split_class_name
 from raftkit.support.run_names import (
     run_argument,
 )
-from raftkit.support.stored_texts import read_failure
 from raftkit.support.text import pluralize, sanitize_line
 
 _HEADINGS = ("run", "when", "verdict", "passed", "virtual s", "seed", "first failure")
@@ -90,11 +89,11 @@ def _first(run: SavedRun, report: RunReport) -> str:
     if findings and not report.failed:
         return sanitize_line(f"finding: {findings[0].reason}{_and_more(len(findings))}")
     if not failures:
-        return "".join(skipped_texts(report.all_skipped_checks))
+        return "".join(skipped_texts(report.skipped_checks))
     more = _and_more(report.failure_count) + (f"; {pluralize(len(findings), 'finding')}" if findings else "")
     folders = [defect.folder for defect in report.defects[:1]]
     first = next((test for test in failures if test.name in folders), failures[0])
-    failure = read_failure(run.load_test(first).failure)  # its folder has the latest blame
+    failure = run.load_test(first).failure  # its folder has the latest blame
     return sanitize_line(f"{first.name}: {blamed_headline(first.reason, failure)}{more}")
 
 
@@ -145,7 +144,7 @@ def run_text(run: SavedRun, width: int | None = None) -> Iterator[str]:
     )
     yield f"impl     {sanitize_line(report.implementation)}"
     counts = ["{:,} of {:,} passed".format(*report.share_passed), *count_texts(report.counts)[1:]]
-    skipped_checks = report.all_skipped_checks
+    skipped_checks = report.skipped_checks
     counts += skipped_texts(skipped_checks)
     yield f"verdict  {_verdict(run, report)}  {sanitize_line(', '.join(counts))}"
     if skipped_checks:
@@ -162,12 +161,12 @@ def run_text(run: SavedRun, width: int | None = None) -> Iterator[str]:
     if report.count > len(report.tests):
         yield f"listed   {len(report.tests)} of these runs (only those whose files were kept)"
     yield ""
-    yield from report.side_failure.lines() if report.side_failure else ()
+    yield from report.side_failure.lines(report.schedule) if report.side_failure else ()
     yield from map(sanitize_line, report.excused_parts)
     listed = [test for test in report.tests if run.case in ("", test.name)]
     tests = [run.load_test(test) if test.has_failed else test for test in listed]
     failed = [replace(_record(run, test), folder=test.name) for test in tests if test.has_failed]
-    defects = stored_defects(report.defects, failed)
+    defects = session_defects(report.defects, failed)
     findings = [finding for finding in report.findings if run.case in ("", finding.name)]
 
     # The failures of a single defect have their whole texts. Several defects end as the run's command did.
@@ -303,12 +302,19 @@ def _record(run: SavedRun, test: TestReport) -> ReportedResult:
         result=result,
         gotest=_gotest(result, recipe),
         needs=load_needs(run.path / test.name),
-        repeat=repeat_stored(test.repeat, test.recipe, test.started_in),
+        repeat=test.repeat,
+        simulator_version=_simulator_version(run, recipe),
         argument=run_argument(run.path, test.name) if (run.path / test.name).is_dir() else None,
         trace=trace,
         files=saved_files(run.path / test.name),
         implementation=recipe.implementation.spec if recipe else "",
     )
+
+
+def _simulator_version(run: SavedRun, recipe: Recipe | None) -> int:
+    if recipe is not None:
+        return recipe.mode.schedule
+    return run.report.schedule if run.report else SIMULATOR_VERSION
 
 
 def _gotest(result: Result, recipe: Recipe | None) -> str:
@@ -321,7 +327,7 @@ def _gotest(result: Result, recipe: Recipe | None) -> str:
 
 def _recipe(test: TestReport) -> Recipe | None:
     try:
-        return msgspec.convert(with_stored_schedule(test.recipe), Recipe)
+        return msgspec.convert(test.recipe_json, Recipe)
     except msgspec.ValidationError:
         return None
 
@@ -344,7 +350,7 @@ def _result(test: TestReport) -> Result:
         verdict=Verdict(test.verdict) if test.verdict in known else Verdict.ERROR,
         seed=test.seed,
         reason=test.reason,
-        failure=read_failure(test.failure),
+        failure=test.failure,
         warnings=test.warnings,
         drawn=test.drawn,
     )

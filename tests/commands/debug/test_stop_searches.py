@@ -33,7 +33,7 @@ CAUSE = Explanation(source="", rule="", servers=(2,), cause_ns=5)
 
 def best_search(server: int | None = None, **fields) -> tuple:
     failure = msgspec.json.decode(msgspec.json.encode(Failure(kind="TestFailed", summary="", **fields)))
-    kept = SavedFailure(id="Test", verdict="failed", seed=1, lab_seconds=1.0, failure=failure)
+    kept = SavedFailure(id="Test", verdict="failed", seed=1, lab_seconds=1.0, stored_failure=failure)
     search = searches_for(kept, Path("no trace"), DebugOptions(server=server))[0]
     return search.function or search.line, search.server, search.at_ns
 

@@ -27,7 +27,7 @@ STEPS = {
     "wrong_steps": tuple(Failure(kind=WRONG_STEP, summary="", variant=name) for name in ("first", "second"))
 }
 STALL, LATE_STALL = {"stall": "no leader"}, {"stall": "no leader", "late_pauses_ns": 9 * SECOND}
-CHECKED, HARSH = RunMode(checks_rules=True), RunMode(harsh=True)
+CHECKED, HARSH = RunMode(checks_rules=True), RunMode(condition=Harshness.SLOW_PLACES)
 ONLY_LATE = {"slow": LATE, "slow+taps": LATE, "slow+taps+ending": LATE}
 
 
@@ -60,7 +60,7 @@ def decide(mode, endings, checks, *, has_taps=True, purpose=None, stop_ns=None, 
     runs = SeedRuns(
         mode=mode,
         purpose=purpose or ForVerdict(),
-        program=program.under(mode.harshness(1)),
+        program=program.under(mode.condition),
         run_program=run_program,
         checker=TableChecker(SimpleNamespace(root=Path()), program, mode),
     )
@@ -82,10 +82,10 @@ CASES = {
     "a failure that pauses hide": (HARSH, {"plain": LATE}, {}, "slow plain", "TestFailed"),
     "a proof": (HARSH, {"slow": RACE}, {}, "slow", "DataRace"),
     "only late": (HARSH, ONLY_LATE, {}, "slow plain slow+taps", "Inconclusive"),
-    "only late, and checked": (RunMode(harsh=True, checks_rules=True), ONLY_LATE, {}, "slow+taps slow plain", "Inconclusive"),
+    "only late, and checked": (RunMode(condition=Harshness.SLOW_PLACES, checks_rules=True), ONLY_LATE, {}, "slow+taps slow plain", "Inconclusive"),
     "late, with late pauses": (HARSH, ONLY_LATE, {"slow+taps": {"late_pauses_ns": 1}}, "slow plain slow+taps", "Inconclusive"),
     "late, with a broken rule": (HARSH, ONLY_LATE, {"slow+taps": RULE}, "slow plain slow+taps", "VotedTwice"),
-    "stuck, with messages that are always slow": (RunMode(harsh=Harshness.SLOW_MESSAGES), ONLY_LATE, {"slow+taps": STALL}, "slow plain slow+taps", "Inconclusive"),
+    "stuck, with messages that are always slow": (RunMode(condition=Harshness.SLOW_MESSAGES), ONLY_LATE, {"slow+taps": STALL}, "slow plain slow+taps", "Inconclusive"),
     "stuck": (HARSH, ONLY_LATE, {"slow+taps": STALL}, "slow plain slow+taps", "TestFailed"),
 }  # fmt: skip
 
@@ -115,7 +115,7 @@ def test_a_harsh_run_of_a_hunt_is_not_traced():
 
 @pytest.mark.parametrize(("found", "kind"), [(STALL, None), (RULE, "VotedTwice")])
 def test_in_a_run_that_is_cut_short_only_a_broken_rule_counts(found, kind):
-    mode = RunMode(harsh=True, checks_rules=True)
+    mode = RunMode(condition=Harshness.SLOW_PLACES, checks_rules=True)
     run, made = decide(mode, ONLY_LATE, {"slow+taps": found}, purpose=ForRuleCheck(), stop_ns=SECOND)
     assert (made, run.failure and run.failure.kind) == ("slow+taps", kind)
 
@@ -128,7 +128,11 @@ def test_a_run_that_ends_before_its_stop_is_not_cut_short(end, is_cut_short):
 
 def test_a_hunt_without_taps_makes_only_the_slow_run():
     run, made = decide(
-        RunMode(harsh=True, checks_rules=True), ONLY_LATE, {}, has_taps=False, purpose=ForRuleCheck()
+        RunMode(condition=Harshness.SLOW_PLACES, checks_rules=True),
+        ONLY_LATE,
+        {},
+        has_taps=False,
+        purpose=ForRuleCheck(),
     )
     assert (made, run.ending.verdict) == ("slow", Verdict.NOT_APPLICABLE)
 

@@ -11,7 +11,7 @@ from raftkit_command import run_raftkit
 
 from raftkit.model import SECOND
 from raftkit.report.failure.short_failure import cause_and_code
-from raftkit.support.stored_texts import read_failure
+from raftkit.stored.failure import read_failure
 from raftkit.trace import RpcDelivered, RpcSent, read_trace
 
 pytestmark = [needs_go, pytest.mark.slow, pytest.mark.same_path]

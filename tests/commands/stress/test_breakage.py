@@ -2,13 +2,12 @@
 
 from pathlib import Path
 
-import msgspec
 import pytest
 
 from raftkit.model import SECOND, Failure, FailureLocation, Limits, Result, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
-from raftkit.runner.explaining.failure_signature import FailureSignature, failure_signature
+from raftkit.runner.explaining.failure_signature import failure_signature
 
 ROOT = Path(__file__).parents[3]
 
@@ -51,35 +50,9 @@ def test_variants_of_a_kind_stay_apart_but_their_numbers_do_not_count():
     assert one != key("Panic", "x", variant="nil pointer dereference")
 
 
-@pytest.mark.parametrize(
-    ("kind", "shape", "variant"),
-    [
-        ("ElectionSafetyViolated", "term … has two leaders", ""),
-        ("AnsweredBeforeSaving", "server … granted its vote for term … without saving it", "vote"),
-        ("AnsweredBeforeSaving", "server … acknowledged index … without saving its log", "entry"),
-        ("TermWentBack", "server … went back from term … to term …", ""),
-        ("TermWentBack", "server … went back from term … to term …, after a restart", "restart"),
-        ("ContractBroken", "server …: get_state() returned (…, None)", "get_state"),
-        ("ContractBroken", "server …: the handler request_vote returned nothing", "request_vote"),
-        ("ContractBroken", "server …: there is no handler RequestVote", "RequestVote"),
-        ("ValueError", "server … raised ValueError: … is not in list in thread Thread-…", "7 is not in list"),
-        ("ValueError", "server … raised ValueError in start", ""),
-        ("Panic", "server … panicked: index out of range […]", "index out of range [3]"),
-        ("Panic", "index out of range […]", "index out of range [3]"),
-        ("Panic", ("server … panicked: " + "long " * 50)[:160], "long " * 50),
-        ("ProcessDied", "the test's process ended during the test: exit status …", "exit status 3"),
-        ("ProcessDied", "the implementation's process ended during the test", ""),
-        ("ProcessDied", "apply error: commit index=…", "apply error: commit index=4"),
-    ],
-)
-def test_a_run_in_an_older_journal_is_grouped_with_a_new_one(kind, shape, variant):
-    line = msgspec.json.encode({"kind": kind, "shape": shape})
-    assert msgspec.json.decode(line, type=FailureSignature).key == key(kind, "x", variant=variant)
-
-
-def test_a_place_without_lines_is_the_same_in_older_journals():
+def test_a_place_without_lines_stays_the_same_when_its_line_moves():
     new = failure_signature(result("KeyError", details="/home/me/raft.py:9 in start\n"), "/home/me/raft.py")
-    old = FailureSignature(kind="KeyError", place="raft.py:14 in start")
+    old = failure_signature(result("KeyError", details="/home/me/raft.py:14 in start\n"), "/home/me/raft.py")
     assert new.key != old.key
     assert new.key_without_lines == old.key_without_lines == ("KeyError", "raft.py in start", "")
 

@@ -45,7 +45,7 @@ def test_fishers_test_against_his_own_tea():
 def test_a_kind_is_the_same_although_its_line_moved():
     comparison = Comparison(["Test0"])
     for number, place in enumerate(("raft.py:18 in f", "raft.py:33 in f")):
-        broke = FailureSignature(kind="KeyError", place=place)
+        broke = FailureSignature(kind="KeyError", place=place, functions="raft.py in f")
         comparison.add(entry(1, Verdict.CRASHED, version=number, broke=broke))
     (kind,) = comparison.kinds.values()
     assert kind.counts == [1, 1]

@@ -112,7 +112,7 @@ def check_report(failure: Failure, recording: Recording) -> list[Claim]:
     parts = [(explanation.broken_by, failure.code, failure.fields)]
     if is_of_crash:
         parts = [(explanation.broken_by, None, ()), ("", failure.code, failure.fields)]
-    parts += [(finding.text, finding.code, finding.fields) for finding in explanation.all_findings]
+    parts += [(finding.text, finding.code, finding.fields) for finding in explanation.findings]
     parts += [(text, None, ()) for text in (explanation.added_hint, *explanation.also_seen)]
     claims = []
     for text, code, facts in parts:

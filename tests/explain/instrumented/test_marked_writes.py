@@ -102,7 +102,7 @@ def test_a_missing_save_is_not_placed_in_a_log_that_checks_its_input(tmp_path: P
         "        if entry.term < 0:\n            raise ValueError(entry)\n        self._entries.append(entry)\n",
     )
     failure = explain_skeleton(tmp_path, "2C::TestPersist32C", NO_SAVE_IN_START, checks_entry)
-    codes = [failure.code, *(finding.code for finding in failure.explanation.all_findings)]
+    codes = [failure.code, *(finding.code for finding in failure.explanation.findings)]
     assert "start" in [code.function for code in codes if code]
 
 

@@ -12,7 +12,7 @@ import pytest
 from logs_data import DATA
 
 from raftkit.errors import RaftkitError
-from raftkit.model import Code, Explanation, Failure, UnrelatedStep
+from raftkit.model import SIMULATOR_VERSION, Code, Explanation, Failure, UnrelatedStep
 from raftkit.runs.past.history import past_runs
 from raftkit.runs.past.lookup import find_run, find_trace
 from raftkit.runs.past.text import failure_in_short, run_text
@@ -32,6 +32,7 @@ def make_run(name: str, tests: list[dict[str, Any]], verdict: str = "failed") ->
     passed = sum(test["verdict"] == "passed" for test in tests)
     report = {"schema_version": 1, "implementation": "my_raft.py", "verdict": verdict, "passed": passed,
               "failed": len(tests) - passed, "lab_seconds": 3.5, "wall_seconds": 0.25, "tests": tests}  # fmt: skip
+    report |= {"schedule": SIMULATOR_VERSION, "counts": {"passed": passed, "failed": len(tests) - passed}}
     (folder / "run.json").write_text(json.dumps(report))
     for test in tests:
         if test["verdict"] != "passed":
@@ -158,15 +159,14 @@ def test_a_stress_run_counts_what_it_does_not_list(raftkit, runs: Path) -> None:
     folder = make_run("20260401T000000Z-1-1", listed)
     report = json.loads((folder / "run.json").read_text())
     lists = [{key: value for key, value in test.items() if key != "repeat"} for test in listed]
-    (folder / "run.json").write_text(
-        json.dumps(report | {"passed": 48, "failed": 11, "inconclusive": 1, "tests": lists})
-    )
+    counts = {"passed": 48, "failed": 11, "inconclusive": 1}
+    (folder / "run.json").write_text(json.dumps(report | counts | {"counts": counts, "tests": lists}))
     line = raftkit("runs").out.splitlines()[1]
     said = raftkit("runs", "show", folder.name).out.splitlines()
 
     assert line.split()[3:5] == ["FAIL", "48/60"]
     assert line.endswith("TestA2A-7: term 2 has 2 leaders (and 11 more)")
-    assert said[2] == "verdict  FAIL  48 of 60 passed"
+    assert said[2] == "verdict  FAIL  48 of 60 passed, 11 failed, 1 inconclusive"
     assert "listed   2 of these runs (only those whose files were kept)" in said
     assert (
         "      repeat     raftkit test TestB2A --seed 7"
@@ -314,7 +314,7 @@ def test_a_run_is_shown_with_its_failures(raftkit) -> None:
     assert said.out.splitlines() == [
         "session  20260302T101500Z-8-2  (2026-03-02 10:15:00)",
         "impl     my_raft.py",
-        "verdict  FAIL  1 of 2 passed",
+        "verdict  FAIL  1 of 2 passed, 1 failed",
         "time     3.5 s virtual, 0.2 s real",
         f"folder   .raftkit/runs/{NEW}",
         "",

@@ -26,7 +26,6 @@ MESSAGES = CheckedRun(rules=0, has_messages=True, has_pauses=True)
 NOTHING = CheckedRun(rules=0, has_oracles=False, blind_spot="no Make")
 TESTER = msgspec.structs.replace(NOTHING, has_pauses=True)
 STEP = FailureSignature.of(Failure(kind=WRONG_STEP, summary="cleared", variant="vote"))
-OF_RELEASE_1_4 = msgspec.json.decode(b'{"wall_seconds": 0.1}', type=CheckedRun)
 
 
 def batch_with(folder, *checks, seeds=10):
@@ -64,7 +63,6 @@ def screen_of(progress):
         ((NOTHING,), 0, "checked no state invariants: no Make\n"),
         ((NOTHING, TESTER), 0, "checked no state invariants: no Make\n"),
         ((), 0, "checked no state invariants: none of the runs selected for checking passed\n"),
-        ((OF_RELEASE_1_4,), 1, "an earlier version of raftkit checked 1 run\n"),
     ],
 )
 def test_the_line_and_the_report_count_what_was_checked(tmp_path, checks, runs, line):

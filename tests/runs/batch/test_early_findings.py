@@ -8,7 +8,7 @@ import pytest
 from waiting import wait_for
 
 from raftkit.model import SECOND, WRONG_STEP, Failure, Limits, Result, RunMode, Verdict
-from raftkit.runner.explaining.failure_signature import VERSION, FailureSignature
+from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runs.batch import finding_search
 from raftkit.runs.batch.plan.seeds import Seeds
 from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
@@ -38,7 +38,7 @@ def findings_of(folder, seconds_by_seed, **mode):
 
 def add_runs(findings, seconds_by_seed):
     for seed, seconds in seconds_by_seed:
-        step = FailureSignature(kind=WRONG_STEP, shape="a", moment_ns=seconds * SECOND, version=VERSION)
+        step = FailureSignature(kind=WRONG_STEP, shape="a", moment_ns=seconds * SECOND)
         findings.add(
             Entry(test="T", seed=seed, verdict=Verdict.PASSED, checks=(CheckedRun(wrong_steps=(step,)),))
         )

@@ -196,7 +196,10 @@ def test_a_plain_check_only_repeats_the_seed_that_has_passed():
 
 
 def test_with_harsh_no_run_is_checked_twice():
-    seeds = [run.seed for run in Hunt(10, CHEAP, check_factor=4, harsh=True).run().runs(TappedCheck)]
+    seeds = [
+        run.seed
+        for run in Hunt(10, CHEAP, check_factor=4, condition=Harshness.SLOW_PLACES).run().runs(TappedCheck)
+    ]
     assert len(seeds) == len(set(seeds))
 
 

@@ -9,7 +9,6 @@ import subprocess
 from contextlib import closing
 from pathlib import Path
 
-import msgspec
 import pytest
 
 from raftkit.commands.bisect.versions import version
@@ -20,10 +19,8 @@ from raftkit.runner.repeating.tested_source import (
     Implementation,
     SourceScope,
     implementation,
-    whole_folder,
 )
 from raftkit.runs.batch.saved_files import SavedFiles, WatchedFiles
-from raftkit.runs.past.replay import changes_since
 from raftkit.support.paths import impls_dir
 from raftkit.worlds.sandbox import isolation_here
 
@@ -163,16 +160,6 @@ def test_other_build_tags_are_another_source(lab, monkeypatch):
     for flags, changed in (("-count=1", []), ("-tags=debug", ["GOFLAGS"])):
         monkeypatch.setenv("GOFLAGS", flags)
         assert before.changed_files == changed
-
-
-def test_an_old_record_is_compared_as_its_release_did(lab):
-    spec = str(lab / "raft/raft.go")
-    old = msgspec.convert({"named": "", "spec": spec, "files": whole_folder(spec).files}, Implementation)
-    assert (old.changed_files, changes_since(old)) == ([], [])
-    append(lab, {"kv/kv.go": "\n"})
-    assert (old.changed_files, changes_since(old)) == ([], ["kv/kv.go has changed since the failure"])
-    (lab / "raft/log.go").unlink()
-    assert old.changed_files == ["raft/log.go"]
 
 
 @pytest.mark.slow

@@ -14,7 +14,7 @@ from raftkit_command import run_raftkit
 from waiting import PATIENCE_SECONDS, children, is_alive, wait_for
 
 from raftkit.cli.commands import run
-from raftkit.model import SCHEDULE
+from raftkit.model import SIMULATOR_VERSION
 
 pytestmark = pytest.mark.slow
 
@@ -232,7 +232,7 @@ def test_repeat_sh_works_from_any_folder_without_raftkit_on_the_path(raftkit: Ra
     )
 
     assert os.access(script, os.X_OK)
-    assert f"--schedule={SCHEDULE} " in script.read_text()
+    assert f"--schedule={SIMULATOR_VERSION} " in script.read_text()
     assert done.returncode == 1
     assert "ElectionSafetyViolated" in done.stdout
 
@@ -284,7 +284,7 @@ def test_damaged_and_incomplete_records_are_told(
     kept = json.loads((folder / "result.json").read_text())
     for text, message in (
         ("{", "is damaged"),
-        (json.dumps({**kept, "recipe": None}), "saved by an older raftkit"),
+        (json.dumps({**kept, "recipe": None}), "lacks the data that a replay needs"),
         (json.dumps({**kept, "failure": {"kind": "TotalLimit"}}), "itself did not fail"),
     ):
         (folder / "result.json").write_text(text)

@@ -6,8 +6,6 @@ from app_runs import changed_example, run_in_suite
 from raftkit.commands.shrink.suite_tree import isolate_test
 from raftkit.contract import Edition
 from raftkit.errors import SuiteError
-from raftkit.runner.repeating.recipe import is_recorded_suite
-from raftkit.runner.repeating.tested_source import text_digest
 from raftkit.runner.setup.left_out import lacking
 from raftkit.suite import find_tests, load_suite, suites_dir
 
@@ -60,19 +58,3 @@ def test_a_wrong_entry_is_refused(more, sizes, message):
     text = f"part: a\ntests: {{TestA: {{servers: 3, {more} steps: [sleep: 1s]}}}}\nother_sizes: {{{sizes}}}"
     with pytest.raises(SuiteError, match=message):
         load_suite("a.yaml", text=text.encode())
-
-
-@pytest.mark.parametrize(
-    ("added", "is_same"),
-    [
-        ("", True),
-        ("\n# For apps.\nother_sizes:\n  TestA: {servers: [5]}\n", True),
-        ("\n# For apps.\nother_sizes:\n  TestA: {servers: [5]}\nslow_places: true\n", False),
-        ("\nslow_places: true\nother_sizes:\n  TestA: {servers: [5]}\n", False),
-    ],
-)
-def test_other_sizes_alone_outdate_no_recorded_run(tmp_path, added, is_same):
-    (suite := tmp_path / "a.yaml").write_text("part: a\n")
-    digest = text_digest(suite)
-    suite.write_text(f"part: a\n{added}")
-    assert is_recorded_suite(suite, digest) is is_same

@@ -63,7 +63,7 @@ function reason({ result }) {
     ...part("setup", result.drawn && el("p", {}, visible(result.drawn))),
     ...(answer?.findings ?? []).flatMap(finding),
     ...part("also seen", answer?.also_seen && el("p", {}, visible(answer.also_seen.join(". ")))),
-    repeat ? copyable(visible(repeat)) : null);
+    repeat ? copyable(visible(repeat), result.repeat_needs) : null);
 }
 
 /** The lines around the wrong step with their values. @param {import("./load.js").Result} result */
@@ -145,8 +145,8 @@ function step(app, servers, event, message) {
   const isCause = event + 1 === explanation?.cause_line && !explanation.copy_reply && (explanation.cause_ns ?? null) === null;
   const found = explanation?.moments?.find(({ line }) => line === event + 1);
   const told = found?.text;
-  // Results of older versions have only the text. One about a message says itself that this is a duplicate.
-  const isAboutServer = told && !(found.is_about_message ?? told.includes("→"));
+  // A text about a message says itself that this is a duplicate.
+  const isAboutServer = told && !found.is_about_message;
   const arrow = isAboutServer ? undefined : message;
   const drawn = lanes(servers, () => "");
   drawn.append(arrow ? line(servers, arrow) : dot(servers, model.lane[event]));

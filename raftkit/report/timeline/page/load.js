@@ -58,6 +58,7 @@
  * @property {string} [reason]
  * @property {number} [seed]
  * @property {string} [repeat]
+ * @property {string} [repeat_needs]  The release that the command needs, if it is another one.
  * @property {string} [drawn]  The values that the seed has drawn for the test.
  * @property {string[]} [warnings]
  * @property {Failure} [failure]

@@ -126,7 +126,7 @@ export class Model {
     this.kind[i] = this.kinds.number(String(e.event));
     this.family[i] = this.families.number(kind.family);
     if (e.event === "started" && !e.accepted) this.isRefused[i] = 1;
-    if (e.event === "logged") this.topic[i] = this.topics.number(e.topic === "print" ? "PRNT" : String(e.topic));
+    if (e.event === "logged") this.topic[i] = this.topics.number(String(e.topic));
     if (typeof e.method === "string") this.method[i] = this.methods.number(visible(this.messageNames.get(e.method) ?? e.method));
     const message = this.messages.take(e, i, this.method[i], cut);
     this.message[i] = message;

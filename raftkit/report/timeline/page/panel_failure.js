@@ -34,7 +34,7 @@ export function failureContent(app) {
     decidedSection(app),
     pastOnly(app),
     el("dl", { class: "rows" }, ...help.flat()),
-    result.repeat && !failure ? copyable(visible(result.repeat)) : null,
+    result.repeat && !failure ? copyable(visible(result.repeat), result.repeat_needs) : null,
     ...(result.warnings ?? []).map((text) => el("p", { class: "warning" }, `warning: ${visible(text)}`)),
   ].filter((part) => part !== null));
 }
@@ -59,10 +59,11 @@ function pastOnly(app) {
   return el("label", { class: "past" }, input, el("span", {}, "Only events that could have influenced the failure"), el("small", {}, count));
 }
 
-/** A command with a button that copies it. @param {string} command */
-export function copyable(command) {
+/** A command with a button that copies it. @param {string} command @param {string} [note] */
+export function copyable(command, note) {
   const button = el("button", { type: "button", onclick: () => copy(command, button) }, "Copy");
-  return el("div", { class: "repeat" }, el("h3", {}, "repeat"), el("pre", { tabindex: 0 }, command), button);
+  return el("div", { class: "repeat" }, el("h3", {}, "repeat"), el("pre", { tabindex: 0 }, command), button,
+    note ? el("p", {}, visible(note)) : null);
 }
 
 /** @param {string} text @param {HTMLElement} button */

@@ -13,12 +13,14 @@ import msgspec
 
 from raftkit.contract import service_title, title_of
 from raftkit.errors import RaftkitError
-from raftkit.model import Clock, Limits, RunMode, with_stored_schedule
+from raftkit.model import Clock, Limits, RunMode
 from raftkit.runner.repeating.one_version import SessionVersion, VersionGuard, suite_digests
-from raftkit.runner.repeating.tested_source import Implementation, SourceScope, implementation
+from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runs.batch.plan.seeds import Seeds
 from raftkit.runs.chaos import ChaosOptions
 from raftkit.runs.past.history import STRESS_FILE
+from raftkit.stored.batch import BATCH_FORMAT, upgrade_batch
+from raftkit.stored.format_number import NewerFormat
 from raftkit.support.files import AtomicFile
 from raftkit.support.run_names import current_folder
 
@@ -35,7 +37,7 @@ class PlannedTest(msgspec.Struct, frozen=True, kw_only=True):
         id: Its name in its suite.
         command: Its name for ``raftkit test``; empty where each seed draws its own suite.
         suite: Absolute path; empty where each seed draws its own, and for a Go package's own test.
-        suite_digest: The SHA-256 of that file when the batch began; empty in batches of releases up to 1.7.0.
+        suite_digest: The SHA-256 of that file when the batch began.
         part: ``2A`` .. ``2D``, or what the suite says.
         title: The lab's title.
         cost: Processor time relative to an ordinary test.
@@ -67,11 +69,12 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
         in_turn: Whether one test runs with all its seeds before the next.
         is_gotest: Whether the tests are a Go package's own. They have no suites, and the implementation is a folder.
         selection: The arguments that choose these tests, for the command that repeats a failure by the total limit.
-            It is None for ``chaos`` and ``bisect``, and in batches of releases up to 1.2.0.
+            It is None for ``chaos`` and ``bisect``.
         started_in: The folder from which the user has named the suites and the implementation.
         own_seeds: For ``--last-failed``, those of the ``seeds`` with which each test runs.
     """
 
+    format: int = BATCH_FORMAT
     versions: tuple[Implementation, ...]
     tests: tuple[PlannedTest, ...]
     seeds: Seeds
@@ -86,7 +89,7 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def has_total_limit(self) -> bool:
-        """Whether the times of each seed are summed. Older journals of ``stress`` lack what that needs."""
+        """Whether the times of each seed are summed."""
         return self.is_gotest or self.selection is not None
 
     @property
@@ -126,12 +129,7 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
 
     def guard(self) -> VersionGuard:
         """Return a guard for the version that the batch tests."""
-        scope = SourceScope(isolate=self.mode.isolate)
-        # A record without a scope also has files that the implementation does not use.
-        sources = [
-            each if each.scope else implementation(each.named, each.spec, scope) for each in self.versions
-        ]
-        return VersionGuard(SessionVersion.of(sources, suite_digests(self.tests)))
+        return VersionGuard(SessionVersion.of(self.versions, suite_digests(self.tests)))
 
     def test(self, name: str) -> PlannedTest:
         """Return the test with this name."""
@@ -158,8 +156,10 @@ def load_spec(folder: Path) -> BatchSpec:
     """
     try:
         stored = msgspec.json.decode((folder / STRESS_FILE).read_bytes())
-        return msgspec.convert(with_stored_schedule(stored), BatchSpec)
+        return msgspec.convert(upgrade_batch(stored), BatchSpec)
     except OSError:
         raise BatchError(f"{folder} has no results of gotest, stress or chaos") from None
+    except NewerFormat as error:
+        raise BatchError(f"{folder / STRESS_FILE} cannot be read: {error}") from None
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise BatchError(f"{folder / STRESS_FILE} is damaged: {error}") from None

@@ -59,9 +59,8 @@ def refuse_used_folder(folder: Path) -> None:
     """
     if (folder / STRESS_FILE).exists():
         earlier = load_spec(folder)
-        advice = (
-            f"to continue it: {resume_command(folder, earlier)}; or " if len(earlier.versions) == 1 else ""
-        )
+        can_be_resumed = len(earlier.versions) == 1 and not earlier.mode.is_of_other_simulator
+        advice = f"to continue it: {resume_command(folder, earlier)}; or " if can_be_resumed else ""
         command = earlier.command if len(earlier.versions) == 1 else "bisect"
         raise BatchError(
             f"{relative_path(str(folder))} already has the results of `raftkit {command}`\n"

@@ -18,10 +18,10 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         has_oracles: False if only the tester has judged it, as in a lab without a Raft.
         broke: What the oracles or the tester have found, if anything.
         wrong_steps: What the rules on fields have found, once for each kind.
-        rules: How many rules on fields have judged it. Journals up to release 1.4.0 do not say.
+        rules: How many rules on fields have judged it.
         has_messages: Whether the oracles have judged its messages. In a suite, they do that in the first run.
         blind_spot: Why not all rules could be checked; mostly empty.
-        skipped_checks: The oracles that could not judge all of it, sorted. Journals up to release 1.6.0 lack them.
+        skipped_checks: The oracles that could not judge all of it, sorted.
         could_not_start: Whether an error of raftkit is that reason, and nothing was checked.
         turn: The row of ``hunt_shares.py`` that has paid for it, and ``work`` how much.
         crash_test: The test of raftkit's own that it has run instead; see ``crash_tests.py``.
@@ -34,7 +34,7 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     has_oracles: bool = True
     broke: FailureSignature | None = None
     wrong_steps: tuple[FailureSignature, ...] = ()
-    rules: int | None = None
+    rules: int = 0
     has_messages: bool = False
     blind_spot: str = ""
     skipped_checks: tuple[str, ...] = ()
@@ -48,4 +48,4 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     @property
     def is_checked(self) -> bool:
         """Whether anything but the tester has judged it."""
-        return self.has_oracles if self.rules is None else bool(self.rules) or self.has_messages
+        return bool(self.rules) or self.has_messages

@@ -2,17 +2,16 @@
 
 from dataclasses import replace
 
-from raftkit.report.reported_result import A_WHILE
 from raftkit.runs.batch.plan.crash_tests import crash_mode
 from raftkit.runs.batch.plan.spec import BatchSpec
 from raftkit.runs.batch.record.journal import Entry
+from raftkit.runs.batch.record.run_folder import new_session_command
 from raftkit.runs.batch.tally.progress import RunProgress
 from raftkit.runs.batch.tally.side_failures import ANY_SEED
 from raftkit.runs.batch.views.reporters import BatchReporter
-from raftkit.runs.open_failures import Command, FailedRuns, Outcomes, open_entries, remember, whole_command
-from raftkit.runs.options import gotest_options, run_options
+from raftkit.runs.open_failures import Command, FailedRuns, Outcomes, open_entries, remember
 from raftkit.runs.past.test_names import lasting_name
-from raftkit.support.run_names import command_from_here, current_folder
+from raftkit.support.run_names import current_folder
 
 
 class FailedRunsReporter(BatchReporter):
@@ -31,7 +30,7 @@ class FailedRunsReporter(BatchReporter):
             files=version.files,
             limits=spec.limits,
             mode=spec.mode,
-            whole=repeat.whole_from_here if repeat else _whole(spec),
+            whole=repeat.whole_from_here if repeat else new_session_command(spec),
             tests=list(self._names.values()),
         )
         self._outcomes = Outcomes(own, open_entries(self._command))
@@ -62,14 +61,3 @@ class FailedRunsReporter(BatchReporter):
             self._outcomes.add_side_failure(lasting_name(side.suite, side.test), ANY_SEED)
         self._outcomes.lacks_checks = progress.was_interrupted
         remember(self._command, self._outcomes, progress.warn)
-
-
-def _whole(spec: BatchSpec) -> str:
-    size = spec.seeds.size
-    arguments = [
-        *(spec.selection or ()),
-        *("--impl", spec.versions[0].named),
-        *(A_WHILE if size is None else [] if spec.is_like_go_test else ["-n", str(size)]),
-        *(gotest_options if spec.is_gotest else run_options)(spec.limits, spec.mode),
-    ]
-    return command_from_here(whole_command(spec.command, arguments), spec.started_in)

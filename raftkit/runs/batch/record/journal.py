@@ -42,7 +42,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         version: Which implementation, where there are several.
         salt: Which neighbour of the seed; 0 for the seed itself.
         slow_ns: As in ``Result``.
-        events: As in ``Result``; 0 in the journals of release 1.5.0 and earlier ones.
+        events: As in ``Result``.
         memory_mb: The size of the runner child after the run, in MiB.
         folder: The folder with its trace, below the run's; empty when none was kept.
         not_judged: What its oracles could not see.

@@ -8,7 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from raftkit.model import SECOND, Clock, Limits, Result, RunMode
-from raftkit.report.reported_result import ReportedResult, repeat_command
+from raftkit.report.reported_result import A_WHILE, ReportedResult, repeat_command
 from raftkit.runner.repeating.recipe import SUITE_COPY, Recipe
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runs.batch.plan.crash_tests import (
@@ -16,7 +16,7 @@ from raftkit.runs.batch.plan.crash_tests import (
 )
 from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
 from raftkit.runs.batch.record.journal import Entry
-from raftkit.runs.chaos import draw_suite
+from raftkit.runs.chaos import HarshSeeds, draw_suite
 from raftkit.runs.options import gotest_options, one_test_limits, run_options
 from raftkit.runs.past.failure_folder import write_failure_folder
 from raftkit.runs.past.test_names import test_name
@@ -56,7 +56,7 @@ def _gotest_command(arguments: list[str], seed: int, mode: RunMode) -> str:
 
 def _repeat_seed(spec: BatchSpec, seed: int) -> str:
     """Return the command that runs all tests of a batch with one seed."""
-    names = [test.command for test in spec.tests] if spec.selection is None else spec.selection
+    names = _test_arguments(spec)
     named = spec.versions[0].named
     if not spec.is_gotest:
         return repeat_command(names, named, seed, run_options(spec.limits, spec.mode))
@@ -64,6 +64,30 @@ def _repeat_seed(spec: BatchSpec, seed: int) -> str:
     total = ["--total-limit", duration_text(spec.limits.total_ns / SECOND)]
     others = gotest_options(replace(spec.limits, total_ns=Limits().total_ns), spec.mode)
     return _gotest_command([*names, "--impl", named, *total, *others], seed, spec.mode)
+
+
+def new_session_command(spec: BatchSpec) -> str:
+    """Return the command that starts a batch like this one, with new seeds."""
+    chaos = spec.tests[0].chaos if spec.is_chaos else None
+    if chaos is not None:
+        arguments = chaos.arguments()
+        if chaos.harsh is HarshSeeds.NONE:
+            arguments.append("--no-harsh")
+    else:
+        arguments = _test_arguments(spec)
+    arguments += ["--impl", spec.versions[0].named]
+    if spec.seeds.size is None:
+        arguments += A_WHILE
+    elif not spec.is_like_go_test:
+        arguments += ["-n", str(spec.seeds.size)]
+    arguments += (gotest_options if spec.is_gotest else run_options)(spec.limits, spec.mode)
+    return command_from_here(shlex.join(["raftkit", spec.command, *arguments]), spec.started_in)
+
+
+def _test_arguments(spec: BatchSpec) -> list[str]:
+    if spec.selection is not None:
+        return list(spec.selection)
+    return [test.command or test.id for test in spec.tests]
 
 
 def repeat_run(spec: BatchSpec, entry: Entry) -> str:

@@ -62,7 +62,7 @@ class SuiteWorker:
     def check(self, request: RunRequest, passed: Result) -> CheckedRun:
         """Make a run again that has passed, and check its fields."""
         if reason := why_not_checked(request):
-            return CheckedRun(rules=0, blind_spot=reason)
+            return CheckedRun(blind_spot=reason)
         began = time.monotonic()
         check = self._child.check_fields(request, passed)
         return CheckedRun(

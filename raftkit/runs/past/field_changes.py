@@ -19,8 +19,8 @@ def load_changes(run: SavedRun) -> FieldChanges:
         raise NoSuchRun(
             f"{problem}, because it had no instrumented run. To record fields, raftkit reruns a failed seed with "
             "instrumented code. This works for a Raft or a service in Python or Go, in virtual time. The second "
-            "run must repeat the first exactly. For a stored failure, the code must be unchanged, and the run's "
-            "folder must not have been moved",
+            "run must repeat the first exactly. For a stored failure, the code and the simulator version must be "
+            "unchanged, and the run's folder must not have been moved",
             advice="run the test again; `raftkit docs results#instrumented-runs` says which failures get an "
             "instrumented run",
         )

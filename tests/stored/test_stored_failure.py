@@ -4,7 +4,8 @@ import msgspec
 
 from raftkit.model import BareCause, Explanation, Failure
 from raftkit.model.evidence import RaisedException
-from raftkit.support.stored_texts import lacked_module, read_failure
+from raftkit.stored.failure import read_failure
+from raftkit.support.stored_texts import lacked_module
 
 RAISED = {
     "kind": "KeyError",
@@ -53,3 +54,22 @@ def test_both_old_names_of_a_cause_get_todays_name() -> None:
         assert failure is not None
         assert failure.explanation is not None
         assert failure.explanation.cause == "elected_without_majority"
+
+
+def test_the_only_finding_of_an_old_failure_is_among_its_findings():
+    step = {"cause": "a", "text": "b", "advice": "", "code": {"file": "raft.py", "line": 1, "function": "f"}}
+    failure = read_failure({**RAISED, "explanation": {**RAISED["explanation"], "unrelated": step}})
+    assert [finding.text for finding in failure.explanation.findings] == ["b"]
+
+
+def test_an_old_moment_says_whether_it_is_about_a_message():
+    moments = [{"text": "S0 → S1 RequestVote"}, {"text": "S1 restarted"}]
+    failure = read_failure({**RAISED, "explanation": {**RAISED["explanation"], "moments": moments}})
+    assert [moment.is_about_message for moment in failure.explanation.moments] == [True, False]
+
+
+def test_a_damaged_field_of_an_old_failure_is_no_crash():
+    for damage in (None, 3, "text", [3], [{}], {"broken_by": 3, "cause": [], "moments": [{}, 3]}):
+        for name in ("details", "summary", "explanation", "evidence"):
+            stored = RAISED | {name: damage}
+            assert read_failure(stored) is None or read_failure(stored).kind == "KeyError"

@@ -7,11 +7,11 @@ from raftkit.report.reported_result import ReportedResult
 from raftkit.runs.past.history import DefectReport, RunOfDefect
 
 
-def stored_defects(stored: Sequence[DefectReport], records: Sequence[ReportedResult]) -> list[Defect]:
+def session_defects(stored: Sequence[DefectReport], records: Sequence[ReportedResult]) -> list[Defect]:
     """Return the defects of a run's failures, the one to start with first.
 
     The folders alone do not say which failure was examined in place of which, so the stored groups come first.
-    Failures that they do not list are grouped anew: those of a killed run, and of a batch of release 1.6.0 or older.
+    Failures that they do not list are grouped anew: those of a killed run, for example.
     """
     ungrouped = {RunOfDefect(record.result.id, record.result.seed): record for record in records}
     defects = []
@@ -22,7 +22,7 @@ def stored_defects(stored: Sequence[DefectReport], records: Sequence[ReportedRes
             defects.append(Defect(own, [ungrouped.pop(run) for run in report.likely if run in ungrouped]))
     defects += find_defects(with_examined_likes([*ungrouped.values()]))
 
-    # A bare `raftkit why` opens the first stored defect, so that one must be shown, whichever release has chosen it.
+    # A bare `raftkit why` opens the first stored defect, so that one must be shown.
     first_folders = [report.folder for report in stored[:1]]
     defects.sort(key=lambda defect: not any(record.folder in first_folders for record in defect.records))
     return defects
