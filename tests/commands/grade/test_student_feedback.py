@@ -72,7 +72,7 @@ def feedback(folder: Path, **added) -> dict[str, str]:
 def test_the_feedback_has_all_that_the_second_run_has_found_and_nothing_hidden(tmp_path):
     code = Code(file="raft/raft.go", line=9, function="Answer")
     step = UnrelatedStep(cause="other", text="S1 forgot its vote", code=code, advice="keep the vote")
-    told = Explanation(source="Figure 2", rule="a rule", broken_by="S0 counted wrongly", unrelated=step)
+    told = Explanation(source="Figure 2", rule="a rule", broken_by="S0 counted wrongly", findings=(step,))
     failure = replace(COMPLAINT, explanation=told, learned=("Epoch is the term",))
     files = feedback(
         tmp_path, failure=failure, trace_digest="1", not_judged=(UNSEEN,), warnings=("names are unknown",)

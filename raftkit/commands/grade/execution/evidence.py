@@ -29,8 +29,8 @@ from raftkit.runs.batch.record.run_folder import (
     repeat_test,
     write_run_folder,
 )
+from raftkit.stored.failure import read_failure
 from raftkit.support.paths import RESULT_FILE
-from raftkit.support.stored_texts import read_failure
 from raftkit.support.submission_folder import EVIDENCE
 
 TRACES = "traces"
@@ -189,7 +189,7 @@ def own_failure(failure: Failure, folder: Path, spec: str) -> Failure:
         exception = replace(exception, message=own_paths(exception.message, folder))
     told = failure.explanation
     told = told and told.with_findings(
-        replace(step, code=with_paths(step.code, spec, root=folder)) for step in told.all_findings
+        replace(step, code=with_paths(step.code, spec, root=folder)) for step in told.findings
     )
     return replace(
         failure,
