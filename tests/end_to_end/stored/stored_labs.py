@@ -16,7 +16,24 @@ from raftkit.suite import suites_dir
 PROGRAMS_OF_V5 = ("class", "files", "go", "forgets_its_log.py", "reference.py", "rubric.yaml")
 """The data since v6 was made with these, and does not store them again."""
 
+RELEASES = [f"v{number}" for number in range(1, 13)]
+
 Command = Callable[..., str]
+
+
+def folder_of(lab: Path, pattern: str) -> Path:
+    """Return the one folder that fits a pattern."""
+    (folder,) = lab.glob(pattern)
+    return folder
+
+
+def files_in(folder: Path) -> dict[Path, bytes]:
+    """Return the contents of all files below a folder, except for locks and ``.gitignore``."""
+    return {
+        file: file.read_bytes()
+        for file in folder.rglob("*")
+        if file.is_file() and not file.name.startswith(".")
+    }
 
 
 @pytest.fixture
@@ -30,7 +47,7 @@ def lab(release: str, same_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Lay out the data of a release, and go there."""
     folder = same_path / "lab"
     lay_out(STORED / release / "lab", folder)
-    for name in PROGRAMS_OF_V5 if release in ("v6", "v7", "v8", "v9", "v10", "v11", "v12") else ():
+    for name in PROGRAMS_OF_V5 if release in RELEASES[5:] else ():
         lay_out(STORED / "v5/lab" / name, folder / name)
     paths = {b"@LAB@": folder, b"@SUITES@": suites_dir(), b"@PACKAGES@": Path(sysconfig.get_path("purelib"))}
     for file in folder.rglob("*"):
