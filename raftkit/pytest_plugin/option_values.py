@@ -46,6 +46,8 @@ def parse_settings(config: pytest.Config, session_folder: Path) -> Settings:
         implementation = given_implementation or default_implementation(start_folder)
         location = locate(implementation, impls=impls_dir(), cwd=start_folder)
         require_utf8_paths(location.spec)
+        if (version := given_value(config, "--schedule")) is not None:
+            refuse_other_simulator(version, f"--schedule={version}")
         if given_value(config, "--isolate"):
             from raftkit.worlds.sandbox import isolation_here
 
@@ -70,8 +72,6 @@ def parse_settings(config: pytest.Config, session_folder: Path) -> Settings:
 
 
 def _mode(config: pytest.Config) -> RunMode:
-    if (version := given_value(config, "--schedule")) is not None:
-        refuse_other_simulator(version, f"--schedule={version}")
     return RunMode(
         isolate=bool(given_value(config, "--isolate")),
         apart=bool(given_value(config, "--apart")),

@@ -1,5 +1,8 @@
 """`--schedule` chooses nothing. It refuses a command whose seeds would give other runs."""
 
+import subprocess
+import sys
+
 import pytest
 from raftkit_command import run_raftkit
 
@@ -31,11 +34,11 @@ def test_todays_version_runs(tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("version", "code"), [(8, 4), (SIMULATOR_VERSION, 0)])
-def test_plain_pytest_has_the_same_guard(pytester, version, code):
-    suite = pytester.makefile(".yaml", (suites_dir() / "2A.yaml").read_text())
-    done = pytester.runpytest_subprocess(
-        suite, "-k", "Initial", "--impl", "reference", f"--schedule={version}"
-    )
-    assert done.ret == code
-    assert ("1.6.0" in done.stderr.str()) == bool(code)
-    assert "Traceback" not in done.stderr.str() + done.stdout.str()
+def test_plain_pytest_has_the_same_guard(tmp_path, version, code):
+    pytest_command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "-c", "/dev/null"]
+    options = ["-k", "Initial", "--impl", "reference", f"--schedule={version}"]
+    command = [*pytest_command, suites_dir() / "2A.yaml", *options]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert done.returncode == code
+    assert ("1.6.0" in done.stderr) == bool(code)
+    assert "Traceback" not in done.stderr + done.stdout
