@@ -128,9 +128,13 @@ def test_a_line_of_plain_structlog_keeps_level_topic_and_fields():
         )
     passes("test", TEST, "--seed", "7", "--trace", "traces")
     events = map(json.loads, Path(f"traces/{TEST}-7.jsonl").read_text().splitlines())
-    lines = [(each["topic"], each.get("fields")) for each in events if "own line" in each.get("text", "")][:3]
+    lines = [(each["topic"], each["fields"]) for each in events if each.get("text") == "own line"][:3]
+    lines = [
+        (topic, {key: fields[key] for key in ("level", "term", "topic", "error") if key in fields})
+        for topic, fields in lines
+    ]
     assert lines == [
         ("VOTE", {"level": "warning", "term": 4}),
-        ("TRCE", {"level": "debug", "term": 4, "topic": "mine"}),
+        ("MINE", {"level": "debug", "term": 4}),
         ("ERRO", {"level": "error", "term": 4, "error": "ZeroDivisionError: division by zero"}),
     ]

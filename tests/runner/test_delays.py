@@ -144,10 +144,10 @@ def test_explore_passes_a_raft_with_a_log_file(tmp_path):
 @pytest.mark.slow
 def test_a_shrunk_test_names_todays_version_and_keeps_its_lack_of_delays(tmp_path):
     write_suite(tmp_path, "schedule: 1,")
-    wrong = str(impls_dir() / "mutants/applies_twice.py")
+    wrong = write_raft(tmp_path, "reference", "    def start(self, command): raise ValueError")
     shrink = ("shrink", "--test", "own.yaml::TestOwn", "--seed", "1", "-j", "1", "-o", "small.yaml")
     assert run_raftkit(*shrink, "--impl", wrong, cwd=tmp_path).returncode == 0
     (test,) = load_suite(tmp_path / "small.yaml").tests
     assert (test.delays, test.schedule) == (False, SIMULATOR_VERSION)
     done = run_raftkit("test", "small.yaml", "--impl", wrong, "--seed", "1", "--json", "-", cwd=tmp_path)
-    assert json.loads(done.stdout)["verdict"] == "failed"
+    assert json.loads(done.stdout)["tests"][0]["verdict"] == "crashed"

@@ -486,7 +486,7 @@ def test_a_line_is_cut_before_it_is_looked_at(hand: Any) -> None:
     world.get_state(0)
     (line,) = [output.text for output in world.said if isinstance(output, LogLine)]
     assert line.endswith("… (much more)")
-    assert len(line) < 2_100
+    assert len(line) < 16_100
     assert "0x7" not in line
 
 

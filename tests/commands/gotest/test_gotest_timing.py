@@ -62,7 +62,7 @@ def test_a_spinning_loop_is_cheap_and_leaves_its_lock_to_others(
     monkeypatch.setenv("SPIN", spin)
     figures = service.figures("TestSpin")
     assert 10_000 < figures["turns"] < 100_000
-    assert figures["lock_wait_ms"] < 10
+    assert figures["lock_wait_ms"] < 10 + 8  # the whole process may also stand still, for up to 8 ms
     assert service.figures("TestSpin") == figures != service.figures("TestSpin", seed=2)
 
 

@@ -30,8 +30,8 @@ def in_python(folder: Path, test: str, *edits: Edit) -> Failure:
     return watch(edited(folder, *edits), test, folder).blamed()
 
 
-def in_go(folder: Path, test: str, *edits: Edit) -> Failure:
-    return watch(go_lab(folder, *edits), test, folder).blamed()
+def in_go(folder: Path, test: str, *edits: Edit, seed: int = 1) -> Failure:
+    return watch(go_lab(folder, *edits), test, folder, seed).blamed()
 
 
 def shown(failure: Failure) -> list[str]:
@@ -69,6 +69,7 @@ def test_a_wrong_previous_term_is_no_difference_between_two_logs(tmp_path: Path)
         "2D::TestSnapshotBasic2D",
         ("rf.log.term(prev),", "prevTerm,"),
         ("return AppendEntriesArgs{", unknown + "return AppendEntriesArgs{"),
+        seed=2,
     )
     assert failure.kind == "LogMatchingViolated"
     assert "sends AppendEntries with PrevLogTerm = -1, which would mean that" in failure.summary
@@ -152,7 +153,7 @@ def test_a_wrong_wait_is_not_blamed_on_the_last_operand_of_its_condition(tmp_pat
 @pytest.mark.nightly
 @slow
 def test_a_function_that_restores_through_pointers_is_not_called_unwritten(tmp_path: Path) -> None:
-    failure = in_go(tmp_path, "2C::TestPersist12C", ("rf.log = log\n", "_ = log\n"))
+    failure = in_go(tmp_path, "2C::TestPersist12C", ("rf.log = log\n", "_ = log\n"), seed=2)
     assert (failure.explanation.cause, failure.code.function) == ("not_restored", "readPersist")
     assert "restored currentTerm and votedFor, but not the log" in failure.explanation.broken_by
 

@@ -17,9 +17,9 @@ pytestmark = pytest.mark.slow
 ELECTION, AGREEMENT = "2A::TestInitialElection2A", "2B::TestBasicAgree2B"
 
 
-def facts_of(implementation: Path, test: str, folder: Path) -> dict[str, tuple[str, str]]:
+def facts_of(implementation: Path, test: str, folder: Path, seed: int = 1) -> dict[str, tuple[str, str]]:
     """Return by name each fact's text without its time, and the source of the line that it names."""
-    run = watch(implementation, test, folder)
+    run = watch(implementation, test, folder, seed)
 
     def source(fact: FieldFact) -> str:
         return run.recording.sources[fact.file][fact.line - 1].strip() if fact.file else ""
@@ -124,8 +124,8 @@ def test_last_applied_is_raised_too_far(tmp_path: Path) -> None:
 @pytest.mark.nightly
 def test_an_index_below_the_snapshot_shows_the_start_of_the_log(tmp_path: Path) -> None:
     lab = go_lab(tmp_path, ("if args.PrevLogIndex < rf.log.base() {", "if false {"))
-    text, source = facts_of(lab, "2D::TestSnapshotBasic2D", tmp_path)["log.Base"]
-    assert (text, "args.LastIncludedIndex" in source) == ("9 → 19", True)
+    text, source = facts_of(lab, "2D::TestSnapshotBasic2D", tmp_path, seed=4)["log.Base"]
+    assert (text, "args.LastIncludedIndex" in source) == ("29 → 39", True)
 
 
 @pytest.mark.nightly
@@ -133,7 +133,7 @@ def test_an_index_beyond_the_log_shows_the_short_append(tmp_path: Path) -> None:
     wrong = "rf.log.append(args.Entries[offset])"
     lab = go_lab(tmp_path, ("rf.log.append(args.Entries[offset:]...)", wrong))
     facts = facts_of(lab, "2B::TestFailAgree2B", tmp_path)
-    assert facts["log.Entries"] == ("length 3 → 4", wrong)
+    assert facts["log.Entries"] == ("length 2 → 3", wrong)
     assert facts["commitIndex"][0] == "1 → 6"
 
 

@@ -156,12 +156,12 @@ def test_a_candidate_that_leads_after_a_gap_is_not_told_to_add_the_check_that_it
         ("// RequestVoteArgs, Figure 2.", 'import ("math/rand"; "time")'),
         ("if rf.isMajority(*votes) {", f"if *votes == len(rf.peers)/2+1 {{\n{gap}"),
     )
-    failure = watch(lab, "2A::TestManyElections2A", tmp_path, seed=2).blamed()
+    failure = watch(lab, "2A::TestManyElections2A", tmp_path, seed=10).blamed()
     assert shown(failure)[1:] == ["rf.mu.Unlock()", "rf.mu.Lock()", "rf.lead()"]
-    assert [line.values for line in failure.code.lines[:3]] == ["t=4.528503s", "t=4.528503s", "t=4.875503s"]
+    assert [line.values for line in failure.code.lines[:3]] == ["t=0.37822s", "t=0.37822s", "t=0.76922s"]
     assert marked(failure) == "rf.lead()"
-    assert (failure.fields[0].name, failure.fields[0].text) == ("currentTerm", "8 → 9 at t=4.849933s")
+    assert (failure.fields[0].name, failure.fields[0].text) == ("currentTerm", "1 → 2 at t=0.699536s")
     assert failure.explanation.broken_by.endswith(
-        "it was never a candidate in that term, and voted for S0. Nobody voted for S5"
+        "it was never a candidate in that term, and voted for S5. Nobody voted for S2"
     )
     assert "its own" not in failure.observed

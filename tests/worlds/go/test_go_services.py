@@ -177,13 +177,13 @@ class TestRuns:
     def test_calls_need_not_end_after_a_failed_save(self, child: RunnerClient, tmp_path: Path) -> None:
         """In this run, a handler waits for the lock of the goroutine whose save has failed."""
         request = request_for(changed(NEWER_LAB, SIGNALS_WITHOUT_LOCK, tmp_path), "TestSwarmKV7", seed=8)
-        assert run(child, replace(request, mode=USUAL_MODE)).verdict is Verdict.PASSED
+        assert run(child, request).verdict is Verdict.PASSED
 
     @pytest.mark.nightly
     def test_a_kill_between_a_check_and_its_wait_is_found(self, child: RunnerClient, tmp_path: Path) -> None:
         """The applier is held before its Wait when Kill signals."""
-        request = request_for(changed(NEWER_LAB, SIGNALS_WITHOUT_LOCK, tmp_path), "TestAimedKV2", seed=130)
-        assert run(child, replace(request, mode=USUAL_MODE)).failure.kind == "CallOutlivesKill"
+        request = request_for(changed(NEWER_LAB, SIGNALS_WITHOUT_LOCK, tmp_path), "TestAimedKV2", seed=187)
+        assert run(child, request).failure.kind == "CallOutlivesKill"
 
     @pytest.mark.nightly
     def test_a_raft_that_keeps_applych_open_is_blamed(self, child: RunnerClient, tmp_path: Path) -> None:
