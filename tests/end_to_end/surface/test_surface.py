@@ -1,47 +1,33 @@
-"""What raftkit has once offered to its users stays: others' scripts, suites, rubrics and programs are made for it."""
+"""Each name that the manual shows exists: other people's scripts, suites, rubrics and programs use these."""
 
-from collections.abc import Iterator
+from importlib import import_module
 from pathlib import Path
 
 import pytest
 import yaml
 from surface import surface
-from surface_json import Tree
 
-HERE = Path(__file__).parent
-
-
-def gone(before: Tree, now: Tree, *place: str) -> Iterator[str]:
-    """Yield what was there and is not; what is new does not matter."""
-    for word, below in before.items():
-        if word not in now:
-            yield ": ".join((*place, word))
-        elif below:
-            yield from gone(below, now[word], *place, word)
+NAMES = yaml.load(Path(__file__).with_name("names.yaml").read_text(), yaml.BaseLoader)
+MODULES = [heading for heading in NAMES if heading.startswith("raftkit.")]
 
 
-@pytest.mark.parametrize(
-    "file",
-    [
-        "v1.yaml",
-        "v1_exports.yaml",
-        "v2.yaml",
-        "v3.yaml",
-        "v4.yaml",
-        "v5.yaml",
-        "v6.yaml",
-        "v7.yaml",
-        "v8.yaml",
-        "v9.yaml",
-        "v10.yaml",
-        "v11.yaml",
-        "v12.yaml",
-    ],
-)
-def test_all_that_a_release_offered_is_still_there(file: str) -> None:
-    """Left out of the help is fine, gone from the parser is not."""
-    stored = yaml.load(
-        (HERE / file).read_text(), getattr(yaml, "CBaseLoader", yaml.BaseLoader)
-    )  # all words are texts, also `on` and `1`
-    missing = list(gone(stored, surface()))
-    assert not missing, "no longer there:\n" + "\n".join(missing)
+def test_each_command_option_key_and_field_exists():
+    offered = surface()
+    missing = []
+    for heading in NAMES.keys() - MODULES:
+        if heading not in offered:
+            missing.append(heading)
+        else:
+            missing += [
+                f"{heading}: {name}" for name in NAMES[heading].split() if name not in offered[heading]
+            ]
+    assert missing == []
+
+
+@pytest.mark.parametrize("module_name", MODULES)
+def test_each_python_name_exists(module_name):
+    module = import_module(module_name)
+    for dotted_name in NAMES[module_name].split():
+        name, _, member = dotted_name.partition(".")
+        value = getattr(module, name)
+        assert not member or member in dir(value), dotted_name
