@@ -6,7 +6,7 @@ from typing import Annotated
 
 import typer
 
-from raftkit.report.screen.terminal import print_text, terminal_size
+from raftkit.report.screen.terminal import print_error, print_text, terminal_size
 
 WIDEST = 100
 """Columns; longer lines of prose are hard to read."""
@@ -35,7 +35,7 @@ def docs(
     The page opens in $RAFTKIT_PAGER, $PAGER or 'less'. Redirected output is Markdown.
     """
     from raftkit.report.screen.pager import paged
-    from raftkit.support.manual import examples, read_page
+    from raftkit.support.manual import NoSuchSection, examples, read_page
 
     if example := examples().get(page.removeprefix("docs/")):
         sys.stdout.write(example.read_text("utf-8"))
@@ -43,7 +43,12 @@ def docs(
     if not page:
         _list_pages()
         return
-    file, text = read_page(page)
+    try:
+        file, text = read_page(page)
+    except NoSuchSection as error:
+        # Stored failures and course handouts quote sections that have since been renamed.
+        print_error(f"note: {error}")
+        file, text = read_page(page.partition("#")[0])
     if size := terminal_size(sys.stdout):
         from raftkit.report.screen.markdown import laid_out
 

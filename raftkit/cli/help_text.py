@@ -51,8 +51,6 @@ OTHER_HEADINGS = {
     ("grade", "--fail-on-warnings"): RARELY_USED,
 }
 """Where an option means something else in one command."""
-OLD_NAMES = ("--fail-on-remarks",)
-"""Names of options that still work, but are shown nowhere."""
 SYNONYMS = ("--fail-fast", "--until-fail", "--output", "--out")
 """Long names of which an option has two. Both together would make the help's first column too wide."""
 MOST_UNGROUPED = 9
@@ -170,8 +168,7 @@ def name(parameter: Any, *, in_full: bool = False) -> str:
     """``-j, --jobs N``, or an argument's name. Of two synonyms, it has only the first, unless ``in_full``."""
     if parameter.param_type_name == "argument":
         return str(parameter.metavar)
-    current = [spelling for spelling in parameter.opts if spelling not in OLD_NAMES]
-    shown = [spelling for spelling in current if in_full or not _is_rare(spelling, parameter)]
+    shown = [spelling for spelling in parameter.opts if in_full or not _is_rare(spelling, parameter)]
     names = ", ".join(sorted(shown, key=len))
     names = " / ".join([names, *parameter.secondary_opts])
     return names if parameter.is_flag else f"{names} {parameter.metavar or parameter.name.upper()}"

@@ -30,7 +30,6 @@ def zoo(
     runs: Annotated[
         str, typer.Option("--runs", "-n", metavar="N", help=f"Use the seeds 1 to N. Default: {USUAL_SEEDS}.")
     ] = "",
-    seeds: Annotated[str | None, typer.Option(metavar="N", hidden=True, help="The same as -n.")] = None,
     columns: Annotated[
         str,
         typer.Option(
@@ -104,13 +103,10 @@ def zoo(
     refuse_same_file({"--update": update, "--out": out})
     if json and not (update and json.resolve() == update.resolve()):  # --update reads its file first
         OutputFile(json, ZOO_MATRIX).remove()
-    if runs and seeds is not None:
-        raise typer.BadParameter("use only one of --seeds and -n", param_hint="--seeds")
-    option, count = ("-n", runs or str(USUAL_SEEDS)) if seeds is None else ("--seeds", seeds)
     return run_zoo(
         ZooOptions(
             names=names or [],
-            seeds=parse_or_refuse(option, parse_seed_count, count),
+            seeds=parse_or_refuse("-n", parse_seed_count, runs or str(USUAL_SEEDS)),
             columns=[name for name in columns.replace(" ", "").split(",") if name],
             mutants=mutants,
             jobs=parse_option("--jobs", parse_jobs, jobs),

@@ -105,7 +105,7 @@ class Remark:
         kind: What it is called, in the manner of an error: ``TooManyHeartbeats``.
         summary: One sentence: what a server does.
         expected: What is asked for, and where.
-        servers: As in :class:`Failure`, like ``term`` and ``evidence``: ``--fail-on-remarks`` makes it one.
+        servers: As in :class:`Failure`, like ``term`` and ``evidence``: ``--fail-on-warnings`` makes it one.
     """
 
     kind: str
@@ -120,7 +120,7 @@ class Remark:
 
     @property
     def can_fail(self) -> bool:
-        """Whether ``--fail-on-remarks`` counts it. A remark on what was not tested blames no server."""
+        """Whether ``--fail-on-warnings`` counts it. A remark on what was not tested blames no server."""
         return self.kind != "OrderAssumed"
 
     @property

@@ -11,10 +11,9 @@ from raftkit.pytest_plugin.failed_seeds import key_of_test
 from raftkit.pytest_plugin.handover import choices_of, plan_from_command
 from raftkit.pytest_plugin.items import SuiteItem
 from raftkit.pytest_plugin.messages import ItemsCollected
-from raftkit.pytest_plugin.options import has_storms_last
 from raftkit.pytest_plugin.start_order import start_order
 from raftkit.pytest_plugin.worker import worker_of
-from raftkit.runs.test_session.plan import SessionPlan, SessionRun, result_order_key, seeds_of_test
+from raftkit.runs.test_session.plan import SessionPlan, SessionRun, result_order_key
 from raftkit.suite import Test, load_suite
 from raftkit.support.paths import relative_path
 
@@ -74,10 +73,8 @@ class SuiteFile(pytest.File):
     def _runs_of(self, test: Test) -> Iterator[SessionRun]:
         suite = str(self.path)
         choices = choices_of(self.config)
-        storms_last = has_storms_last(self.config)
 
-        seeds = seeds_of_test(test, choices.seeds, storms_last=storms_last)
-        has_seed_in_name = dict.fromkeys(seeds, len(seeds) > 1)
+        has_seed_in_name = dict.fromkeys(choices.seeds, len(choices.seeds) > 1)
         # pytest selects a failed item by its old name, whether that was `TestX` or `TestX[7]`.
         seeds_by_old_name = choices.failed_seeds.get(key_of_test(self.config, suite, test.id), {})
         for old_name, seed in seeds_by_old_name.items():
@@ -85,7 +82,7 @@ class SuiteFile(pytest.File):
 
         for seed in has_seed_in_name:
             yield SessionRun.of(
-                test, suite=suite, seed=seed, has_seed_in_name=has_seed_in_name[seed], storms_last=storms_last
+                test, suite=suite, seed=seed, has_seed_in_name=has_seed_in_name[seed], storms_last=False
             )
 
     def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException]) -> Any:  # type: ignore[override]

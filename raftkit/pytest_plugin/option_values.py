@@ -67,7 +67,6 @@ def parse_settings(config: pytest.Config, session_folder: Path) -> Settings:
         live_logs=bool(given_value(config, "--live-logs")),
         mode=_mode(config),
         check_determinism=bool(given_value(config, "--check-determinism")),
-        examines_later=bool(given_value(config, "--watch-later")),
     )
 
 
@@ -80,9 +79,7 @@ def _mode(config: pytest.Config) -> RunMode:
         holds_calls=not given_value(config, "--no-held-calls"),
         race=bool(given_value(config, "--race")),
         clock=Clock(given_value(config, "--clock") or Clock.VIRTUAL),
-        fail_on_remarks=bool(
-            given_value(config, "--fail-on-warnings") or given_value(config, "--fail-on-remarks")
-        ),
+        fail_on_remarks=bool(given_value(config, "--fail-on-warnings")),
         disk=DiskModel(given_value(config, "--disk") or DiskModel.KILL),
         clock_factor=_clock_factor(given_value(config, "--clock-factor")),
         log_level=_log_level(config),

@@ -5,7 +5,6 @@ no other plugin has declared them. ``--trace`` belongs to pytest's debugger, whi
 """
 
 import os
-from argparse import SUPPRESS
 from collections.abc import Collection, Sequence
 from itertools import pairwise
 from pathlib import Path
@@ -35,11 +34,8 @@ _FLAGS = (
     "--no-held-calls",
     "--race",
     "--fail-on-warnings",
-    "--fail-on-remarks",
     "--check-determinism",
     "--live-logs",
-    "--storms-last",
-    "--watch-later",
 )
 _TYPED_OPTIONS = ("--oracles", "--clock", "--disk", "--clock-factor", "--schedule")
 """pytest's parser checks the values of these itself."""
@@ -83,10 +79,6 @@ def _help_texts() -> dict[str, str]:
         "--trace-dir": "Write the trace of every test to DIR.",
         "--result-json": "Write the results to FILE as JSON, and update it while tests run.",
         "--live-logs": "Print the implementation's log messages. Does not work with pytest-xdist's -n.",
-        "--fail-on-remarks": SUPPRESS,  # the old name of --fail-on-warnings
-        # Earlier releases of `raftkit test` passed these two to pytest, so they must keep working.
-        "--storms-last": SUPPRESS,
-        "--watch-later": SUPPRESS,
     }
 
 
@@ -126,11 +118,6 @@ def has_options(config: pytest.Config) -> bool:
 def asks_for_field_checks(config: pytest.Config) -> bool:
     """Whether the user has typed ``--oracles all``. That means more to ``raftkit test`` than pytest can do."""
     return bool(given_value(config, "--oracles") == "all")
-
-
-def has_storms_last(config: pytest.Config) -> bool:
-    """Whether storms and named scenarios wait until all other tests have passed."""
-    return bool(given_value(config, "--storms-last"))
 
 
 def given_value(config: pytest.Config, name: str) -> Any:

@@ -131,7 +131,7 @@ class CommandEnding:
     Attributes:
         skipped_checks: The names of the checks that some run has skipped. They never change the verdict.
         lacks_tests: Whether a run is missing that a pass needs. A batch needs only one seed of each test.
-        fails_on_finding: Whether there is a finding, and ``--fail-on-remarks`` is given.
+        fails_on_finding: Whether there is a finding, and ``--fail-on-warnings`` is given.
         side_failure: A safety rule that was broken outside the tests.
         excused_parts: A sentence on each part of which an inference has excused every test.
         troubles: What has ended the command early, or puts its results in doubt, such as a lost report.

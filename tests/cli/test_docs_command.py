@@ -5,7 +5,6 @@ import re
 from pathlib import Path
 
 import pytest
-import yaml
 from raftkit_source import nodes_of
 
 import raftkit
@@ -41,7 +40,6 @@ def test_a_pipe_gets_the_markdown(capsys: pytest.CaptureFixture[str], name: str)
     [
         ("gradng", "no page 'gradng'\n  try: raftkit docs grading\n"),
         ("../LICENSE", "try: one of readme, apps, bench, "),
-        ("go#edit", "no section 'edit'\n  try: raftkit docs go#editions\n"),
     ],
 )
 def test_what_is_no_page_is_refused(capsys: pytest.CaptureFixture[str], name: str, says: str) -> None:
@@ -102,24 +100,11 @@ def test_messages_name_pages_by_a_command_that_works() -> None:
         read_page(name)
 
 
-@pytest.mark.parametrize(
-    ("old", "new"),
-    [
-        ("results#watched-runs", "results#instrumented-runs"),
-        ("docs/results.md#upgrade-raftkit", "upgrade"),
-        ("go#findings", "findings"),
-    ],
-)
-def test_a_moved_section_opens_by_its_old_name(old: str, new: str) -> None:
-    assert read_page(old) == read_page(new)
-
-
-def test_every_section_of_a_release_still_opens() -> None:
-    """If you rename or move a section, add it to ``MOVED_SECTIONS``."""
-    released = yaml.safe_load(Path(__file__).with_name("released_sections.yaml").read_text())
-    for page, names in released.items():
-        for name in names:
-            assert read_page(f"{page}#{name}")[1].startswith("#")
+def test_an_unknown_section_opens_its_page(capsys: pytest.CaptureFixture[str]) -> None:
+    assert run(["docs", "go#edit"]) == 0
+    output = capsys.readouterr()
+    assert output.err == "note: the page go has no section 'edit'\n  try: raftkit docs go#editions\n"
+    assert output.out == shown(capsys, "go")
 
 
 @pytest.mark.slow

@@ -79,7 +79,7 @@ def test_each_option_of_a_long_list_has_a_heading(name: str) -> None:
 
 @pytest.mark.parametrize(
     ("name", "option"),
-    [("test", "--schedule"), ("stress", "--schedule"), ("chaos", "--archive"), ("zoo", "--seeds")],
+    [("test", "--schedule"), ("stress", "--schedule"), ("chaos", "--archive")],
 )
 def test_a_rare_option_is_only_in_the_manual(name: str, option: str) -> None:
     assert option not in help_of(name)
@@ -88,11 +88,11 @@ def test_a_rare_option_is_only_in_the_manual(name: str, option: str) -> None:
 
 
 @pytest.mark.parametrize("name", ["test", "stress", "chaos", "gotest", "grade"])
-def test_an_old_name_of_an_option_is_shown_nowhere(name: str, capsys: pytest.CaptureFixture[str]) -> None:
-    assert run([name, "--fail-on-warning"]) == Exit.USAGE
-    for shown in (capsys.readouterr().err, help_of(name), commands_page()):
-        assert "--fail-on-warnings" in shown
-        assert "--fail-on-remarks" not in shown
+def test_the_old_name_of_an_option_leads_to_the_new_one(
+    name: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert run([name, "--fail-on-remarks"]) == Exit.USAGE
+    assert "--fail-on-warnings" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize("name", ["stress", "chaos", "gotest"])
@@ -104,13 +104,12 @@ def test_all_batches_read_the_same_options(name: str, monkeypatch: pytest.Monkey
     assert [(each.page, each.keep, each.runs) for each in given] == [(True, "all", 7)]
 
 
-@pytest.mark.parametrize(("options", "seeds"), [([], 20), (["-n", "3"], 3), (["--seeds", "3"], 3)])
+@pytest.mark.parametrize(("options", "seeds"), [([], 20), (["-n", "3"], 3)])
 def test_the_zoo_counts_seeds_with_n(options: list[str], seeds: int, monkeypatch: pytest.MonkeyPatch) -> None:
     given: list[ZooOptions] = []
     monkeypatch.setattr("raftkit.commands.zoo.session.run_zoo", given.append)
     assert run(["zoo", *options]) == 0
     assert [each.seeds for each in given] == [seeds]
-    assert run(["zoo", "-n", "3", "--seeds", "3"]) == Exit.USAGE
 
 
 def test_the_options_that_need_python_say_so() -> None:

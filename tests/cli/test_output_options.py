@@ -46,7 +46,7 @@ COMMANDS = {
     "shrink": (f"{FAILURE} --for 1s -j 1", 0),
     "timeline": (FAILURE, 0),
     "export": (f"{FAILURE} --chrome-trace", 0),
-    "zoo": ("forgets_its_log --columns lab --seeds 1 -j 1", 0),
+    "zoo": ("forgets_its_log --columns lab -n 1 -j 1", 0),
     "grade": ("class --rubric rubric.yaml --trust -j 1", 0),
     "grade init-gradescope": ("", 0),
     "grade autograder": ("class --rubric rubric.yaml --trust", 0),

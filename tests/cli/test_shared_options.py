@@ -62,16 +62,16 @@ def test_each_command_reads_the_common_options(command: str, stop: str, parsed: 
     assert asked.max_failures == 1 if command == "test" else asked.until.failure
 
 
-@pytest.mark.parametrize("option", ["--fail-on-warnings", "--fail-on-remarks"])
-def test_failing_on_warnings_has_both_names(
-    option: str, parsed: list[Any], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_all_commands_can_fail_on_warnings(parsed: list[Any], monkeypatch: pytest.MonkeyPatch) -> None:
     for command in ("test", "stress", "chaos", "gotest"):
-        assert run([command, "--impl", "reference", option]) == Exit.PASSED
+        assert run([command, "--impl", "reference", "--fail-on-warnings"]) == Exit.PASSED
     assert [mode_options(asked.mode) for asked in parsed] == [["--fail-on-warnings"]] * 4
 
     monkeypatch.setattr("raftkit.commands.grade.session.run_grade", parsed.append)
-    assert run(["grade", "class", "--rubric", "rubric.yaml", "-o", "grades", option]) == Exit.PASSED
+    assert (
+        run(["grade", "class", "--rubric", "rubric.yaml", "-o", "grades", "--fail-on-warnings"])
+        == Exit.PASSED
+    )
     assert parsed[-1].fail_on_remarks
 
 

@@ -83,5 +83,5 @@ def test_the_check_is_skipped_if_only_an_unknown_message_excuses_the_elections(e
 
 def test_only_the_remark_advises_the_option_that_makes_it_a_failure() -> None:
     (remark,) = judge(*HASTY)
-    assert "--fail-on-remarks" not in remark.advice  # the failure takes it over
+    assert "--fail-on-warnings" not in remark.advice  # the failure takes it over
     assert "--fail-on-warnings shows the code" in " ".join(" ".join(RemarksTold([(remark,)]).lines()).split())

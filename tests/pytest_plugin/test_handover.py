@@ -77,14 +77,6 @@ def test_the_command_and_plain_pytest_make_the_same_settings(
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("option", ["--fail-on-warnings", "--fail-on-remarks"])
-def test_failing_on_warnings_has_both_names(option: str, pytester: pytest.Pytester, write) -> None:
-    write()
-    config = pytester.parseconfig("2A.yaml", "--impl", "raft.py", option)
-    assert handover.settings_of(config).mode.fail_on_remarks
-
-
-@pytest.mark.slow
 def test_pytest_says_that_it_checks_no_fields(pytester: pytest.Pytester, write) -> None:
     """With the same options, ``raftkit test`` can fail a Raft that passes here."""
     write()

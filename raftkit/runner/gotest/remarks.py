@@ -13,7 +13,7 @@ from raftkit.runner.gotest.process import ProcessResult
 
 
 def remarks_on(ended: ProcessResult, output: GoTestOutput, on_lab: Sequence[Remark]) -> tuple[Remark, ...]:
-    """Return the remarks on a run. With ``--fail-on-remarks``, the first one is its failure."""
+    """Return the remarks on a run. With ``--fail-on-warnings``, the first one is its failure."""
     remarks = []
     if (reason := ended.note(Note.UNFINISHED_SEARCH)) or output.search_gave_up:
         remarks.append(_unfinished_search(reason, ended.lab_ns))

@@ -6,7 +6,7 @@ other ways, too. So a failure is a finding only if it needs the crashes.
 Such a finding is stored as a failure of the suite ``saves``.
 
 ``TestRefusedVotesChaos`` shows an election timer that restarts too often. Raft's safety does not depend on that, so the
-result is a remark. Only ``--fail-on-remarks`` makes it a finding.
+result is a remark. Only ``--fail-on-warnings`` makes it a finding.
 """
 
 import os

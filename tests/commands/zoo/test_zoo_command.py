@@ -47,7 +47,7 @@ def lines_of(record: Path) -> list[str]:
 @pytest.mark.slow
 def test_it_says_who_is_caught_by_what_and_who_is_not(capsys: pytest.CaptureFixture[str]) -> None:
     """By columns; the same for programs, and as a page."""
-    options = ["--seeds", "2", "-j", "1", "--json", "zoo.json", "--out", "zoo.md"]
+    options = ["-n", "2", "-j", "1", "--json", "zoo.json", "--out", "zoo.md"]
     for name in ("applies_twice", "never_elects"):
         text = (impls_dir() / "mutants" / f"{name}.py").read_text()
         (zoo() / f"{name}.py").write_text(text.replace("# caught: ", "# it was caught: "))
@@ -67,7 +67,7 @@ def test_it_says_who_is_caught_by_what_and_who_is_not(capsys: pytest.CaptureFixt
 @pytest.mark.slow
 def test_a_header_that_is_not_kept_ends_it_with_1(capsys: pytest.CaptureFixture[str]) -> None:
     """And says where; a header that expects nothing is content."""
-    options = ["--mutants", "mine", "--columns", "lab", "--seeds", "1", "it"]
+    options = ["--mutants", "mine", "--columns", "lab", "-n", "1", "it"]
     zoo("# caught: lab 1 TestInitialElection2A\n")
     assert run(["zoo", *options]) == 1
     assert "it.py: expected `lab 1 TestInitialElection2A`, found: - (1)" in capsys.readouterr().out
@@ -80,9 +80,9 @@ def test_what_was_found_is_written_into_the_files() -> None:
     """Only of the columns that were asked for; a hunt for it again finds the same."""
     broken = SOUND.replace("pass", "def _run_ticker(self) -> None: ...")
     file = zoo(text=broken) / "it.py"
-    assert run(["zoo", "--mutants", "mine", "--columns", "lab", "--seeds", "1", "--headers", "it"]) == 0
+    assert run(["zoo", "--mutants", "mine", "--columns", "lab", "-n", "1", "--headers", "it"]) == 0
     assert "# caught: lab 1 TestInitialElection2A\n" in file.read_text()
-    assert run(["zoo", "--mutants", "mine", "--seeds", "1", "--headers", "it"]) == 0
+    assert run(["zoo", "--mutants", "mine", "-n", "1", "--headers", "it"]) == 0
     assert "# caught: lab 1 TestInitialElection2A | oracles 1 TestBasicAgree2B\n" in file.read_text()
 
 
@@ -92,7 +92,7 @@ def test_who_cannot_be_imported_is_not_caught(capsys: pytest.CaptureFixture[str]
     folder = zoo()
     (folder / "reference.py").unlink()
     before = (folder / "it.py").read_text()
-    assert run(["zoo", "it", "--mutants", "mine", "--columns", "lab", "--seeds", "1", "--headers"]) == 4
+    assert run(["zoo", "it", "--mutants", "mine", "--columns", "lab", "-n", "1", "--headers"]) == 4
     assert "it.py cannot be imported: No module named 'reference'" in capsys.readouterr().err
     assert (folder / "it.py").read_text() == before
 
@@ -102,7 +102,7 @@ def test_a_matrix_grows_by_what_is_hunted(capsys: pytest.CaptureFixture[str]) ->
     """What is known of others stays, on the page too, as long as they are what they were."""
     zoo()
     (Path("mine") / "lazy.py").write_text(HEAD + SOUND.replace("pass", "def _run_ticker(self) -> None: ..."))
-    options = ["--mutants", "mine", "--seeds", "1", "-j", "1", "--update", "zoo.json", "--out", "zoo.md"]
+    options = ["--mutants", "mine", "-n", "1", "-j", "1", "--update", "zoo.json", "--out", "zoo.md"]
     assert run(["zoo", "lazy", "--columns", "lab", *options]) == 0
     assert "no results for mutants that are new or have changed: it\n" in capsys.readouterr().out
     assert run(["zoo", "it", "--columns", "oracles", *options]) == 0
@@ -143,7 +143,7 @@ def test_what_is_no_matrix_is_not_written_over(capsys: pytest.CaptureFixture[str
 def test_the_control_goes_the_same_way(capsys: pytest.CaptureFixture[str]) -> None:
     """Where all are hunted."""
     zoo()
-    assert run(["zoo", "--mutants", "mine", "--seeds", "1", "-j", "2"]) == 0
+    assert run(["zoo", "--mutants", "mine", "-n", "1", "-j", "2"]) == 0
     lines = capsys.readouterr().out.splitlines()
     assert sum(line.startswith("reference ") and "no test failed with 1 seed" in line for line in lines) == 2
     assert "bugs not found: it" in lines
@@ -154,14 +154,14 @@ def test_it_goes_on_where_it_was(capsys: pytest.CaptureFixture[str]) -> None:
     """What is known is not run again, and more seeds are just more runs."""
     zoo()
     options = ["--mutants", "mine", "--columns", "lab", "it"]
-    assert run(["zoo", *options, "--seeds", "2"]) == 0
+    assert run(["zoo", *options, "-n", "2"]) == 0
     known = RECORD.read_bytes()
-    assert run(["zoo", *options, "--seeds", "2", "--resume"]) == 0
+    assert run(["zoo", *options, "-n", "2", "--resume"]) == 0
     assert RECORD.read_bytes() == known
-    assert run(["zoo", *options, "--seeds", "3", "--resume"]) == 0
+    assert run(["zoo", *options, "-n", "3", "--resume"]) == 0
     assert RECORD.read_bytes().startswith(known)
     assert [json.loads(line)["seed"] for line in lines_of(RECORD)] == [1, 2, 3]
-    assert run(["zoo", *options, "--seeds", "1"]) == 0
+    assert run(["zoo", *options, "-n", "1"]) == 0
     assert len(lines_of(RECORD)) == 1
     capsys.readouterr()
 
@@ -174,9 +174,9 @@ def test_what_passed_under_stricter_eyes_is_not_run_again(
     zoo()
     same = replace(COLUMNS["oracles"], name="lab", follows="oracles")
     monkeypatch.setitem(COLUMNS, "lab", same)
-    assert run(["zoo", "it", "--mutants", "mine", "--seeds", "2", "-j", "1"]) == 0
+    assert run(["zoo", "it", "--mutants", "mine", "-n", "2", "-j", "1"]) == 0
     assert [json.loads(line)["column"] for line in lines_of(RECORD)] == ["oracles"] * 2
-    assert run(["zoo", "applies_twice", "--seeds", "2", "-j", "1"]) == 0
+    assert run(["zoo", "applies_twice", "-n", "2", "-j", "1"]) == 0
     assert [json.loads(line)["column"] for line in lines_of(RECORD)] == ["oracles", "lab"]
     capsys.readouterr()
 
@@ -186,7 +186,7 @@ def test_ctrl_c_keeps_what_is_known_and_leaves_nobody_behind(tmp_path: Path) -> 
     """Exit code 2, a record of whole lines, and neither page nor headers from half a hunt."""
     zoo()
     before = Path("mine/it.py").read_text()
-    command = [sys.executable, "-P", "-m", "raftkit", "zoo", "it", "--mutants", "mine", "--seeds", "1000"]
+    command = [sys.executable, "-P", "-m", "raftkit", "zoo", "it", "--mutants", "mine", "-n", "1000"]
     options = ["-j", "2", "--out", "zoo.md", "--headers"]
     hunt = subprocess.Popen([*command, *options], cwd=tmp_path, stdout=subprocess.PIPE, text=True)
     try:
@@ -209,7 +209,7 @@ def test_ctrl_c_keeps_what_is_known_and_leaves_nobody_behind(tmp_path: Path) -> 
     [
         (["nobody"], "has no mutant 'nobody'"),
         (["--columns", "luck"], "there is no column 'luck'"),
-        (["--seeds", "0"], "is not a number of seeds"),
+        (["-n", "0"], "is not a number of seeds"),
         (["--mutants", "nowhere"], "has no Python files"),
         (["--out", "nowhere/zoo.md"], "cannot be written"),
     ],

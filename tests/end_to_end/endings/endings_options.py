@@ -13,7 +13,6 @@ WITHOUT_EFFECT = {
     ),
     "It is --harsh, which is drawn, with another thing that makes the run hard.": "--condition",
     "It is -x, which is drawn, with a count of its own.": "--maxfail",
-    "It is the old name of --fail-on-warnings, which is drawn.": "--fail-on-remarks",
     "It makes no run.": "--collect-only",
     "It only refuses a command before its first run.": "--schedule",
     "It shapes the suite that chaos draws.": "--servers --workload --nemesis --without --parts --service",

@@ -348,7 +348,7 @@ def test_zoo_stops(tmp_path):
     (tmp_path / "mutants").mkdir()
     lab.file.rename(tmp_path / "mutants/sound.py")
     lab.name = "mutants/sound.py"
-    words = ["zoo", "sound", "--mutants", "mutants", "--columns", "oracles", "--seeds", "50", "-o", "out"]
+    words = ["zoo", "sound", "--mutants", "mutants", "--columns", "oracles", "-n", "50", "-o", "out"]
     code, output = lab.run(*words, then=lab.edit)
     assert (code, "mutants/sound.py changed" in output) == (Exit.FAULT, True)
     assert "failed" not in (tmp_path / "out/zoo.jsonl").read_text()

@@ -90,7 +90,7 @@ def test_a_pass_says_that_order_was_assumed_but_never_fails_for_it(
 ) -> None:
     file = new(tmp_path, "python", ("transport_keeps_order = False", ""))
     monkeypatch.chdir(tmp_path)
-    assert run(["test", "TestBasicAgree2B", "--impl", str(file), "-j", "1", "-q", "--fail-on-remarks"]) == 0
+    assert run(["test", "TestBasicAgree2B", "--impl", str(file), "-j", "1", "-q", "--fail-on-warnings"]) == 0
     told = capfd.readouterr().out
     assert "late and repeated messages were not tested" in told
     assert "transport_keeps_order = False" in told

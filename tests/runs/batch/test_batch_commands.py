@@ -275,7 +275,7 @@ def test_with_resume_the_other_options_are_followed(batch, monkeypatch):
     same = "--seed 2 --test-limit 30s --fail-on-warnings -o out"
     batch.run(f"{same} -n 1", 0)
     batch.resume(f"{same} -n 2 --keep all", 0)
-    batch.resume("out --fail-on-remarks", 0)
+    batch.resume("out --fail-on-warnings", 0)
     assert [each.seed for each in journal() if each.folder] == [3] * batch.tests
     monkeypatch.setenv("FLAKY", "1")
     assert "seeds 2..3," in batch.resume("out", 0)
