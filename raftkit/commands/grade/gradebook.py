@@ -15,6 +15,7 @@
     DIR/evidence/KEY/message_check.json                 whether its servers got their commands by messages
     DIR/versions/N/                                     a grading of the further Rafts in the submissions
     DIR/joined/NAME/                                    a copy of the decisions of a joined grading
+    DIR/simulator-N/                                    a copy of the results of an earlier simulator version
     DIR/trials.json                                     how correct Rafts have done in the teacher's own tests
     DIR/asked.json  journal.jsonl                       by which a grading goes on after a kill
 
@@ -30,8 +31,10 @@ import msgspec
 
 from raftkit.commands.grade.question import GradeQuestion
 from raftkit.model import (
+    CHECKS,
     MACHINE_FAULT,
     MISSING_PARTS,
+    SIMULATOR_VERSION,
     TOTAL_LIMIT,
     Failure,
     NotJudged,
@@ -40,8 +43,8 @@ from raftkit.model import (
 )
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.stored.grading import upgrade_gradebook
 from raftkit.support.files import encode_json
-from raftkit.support.stored_texts import found_in_refusal, refusal_in_words
 from raftkit.support.text import pluralize, sanitize_line, shorten
 
 BOOK_FILE = "grades.json"
@@ -272,7 +275,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
         tests: By the rubric's order.
         implementation: The implementation's path in what was handed in; empty when none was found.
         refused: Why nothing of it could be run, some lines; empty when it was run. The staff decides what it earns.
-        found: The first line of what that refusal has found; None if an older version refused it.
+        found: The first line of what that refusal has found.
         unreadable: Why the host could not even look at it; empty when it could. No point is lost.
         notes: What the grader should know: files that were left out.
         not_used: Its files that the course's tests have left out, or replaced by their own; without its tests.
@@ -284,6 +287,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
         feedback_name: What the system calls a file that goes back to this student.
         decision: What the staff has decided, which ``points`` follow; empty where nothing was.
         is_by_hand: Whether ``points`` are the staff's, whatever the tests say.
+        tests_by_hand: How many of its tests have points that the staff has set.
         ran_without_isolation: Whether it was run with the grader's rights, so that it could have faked its results.
         audit_difference: The first run that differed from its claim; if there is one, no claim counts.
         suspicions: Why the staff should read it before it trusts the course's tests. They change no points.
@@ -302,7 +306,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     tests: tuple[TestGrade, ...]
     implementation: str = ""
     refused: str = ""
-    found: str | None = None
+    found: str = ""
     unreadable: str = ""
     notes: tuple[str, ...] = ()
     not_used: tuple[str, ...] = ()
@@ -314,6 +318,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     feedback_name: str = ""
     decision: str = ""
     is_by_hand: bool = False
+    tests_by_hand: int = 0
     ran_without_isolation: bool = False
     audit_difference: str = ""
     suspicions: tuple[Suspicion, ...] = ()
@@ -352,8 +357,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def why_refused(self) -> str:
         """Why nothing of it could be run, in one line, with what was found; empty when it was run."""
-        found = found_in_refusal(self.refused) if self.found is None else self.found
-        return refusal_line(self.refused, found)
+        return refusal_line(self.refused, self.found)
 
     @property
     def not_used_note(self) -> str:
@@ -385,6 +389,11 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     def doubtful(self) -> int:
         """How many of the student's runs the staff should check."""
         return sum(test.doubtful for test in self.tests)
+
+
+def refusal_in_words(refused: str) -> str:
+    """Return a refusal without the name of the exception, with which journals and gradebooks store it."""
+    return refused.removeprefix("ContractError: ")
 
 
 def refusal_line(refused: str, found: str) -> str:
@@ -433,14 +442,14 @@ class Gradebook(msgspec.Struct, frozen=True, kw_only=True):
         parts: The rubric's parts by name, with what each can earn.
         students: By their names.
         is_complete: Whether every run has been made; a grading that was interrupted can go on.
-        not_run: How many runs are missing; 0 in books that do not say it.
+        not_run: How many runs are missing.
         isolation: How submissions were locked in: ``sealed``, ``filtered``; ``trusted`` when they were not.
         rubric_digest: SHA-256 of the rubric's text.
         raftkit: Version.
         python: Version.
         warnings: Copies and suspicions in sentences, whether or not the staff has decided them.
-        schedule: What seeds were turned into; 1 in books that do not say it.
-        checks: By which checks runs were judged; as above.
+        schedule: The simulator version of all its runs.
+        checks: By which checks runs were judged.
         system: The course system that delivered the class; empty for a folder or a file a person.
         audit: None if all runs were made in the usual way.
         enforces_total_limit: Whether the rubric has a total limit, so that crossing it costs points.
@@ -459,8 +468,8 @@ class Gradebook(msgspec.Struct, frozen=True, kw_only=True):
     raftkit: str
     python: str
     warnings: tuple[str, ...] = ()
-    schedule: int = 1
-    checks: int = 1
+    schedule: int = SIMULATOR_VERSION
+    checks: int = CHECKS
     system: str = ""
     audit: AuditSummary | None = None
     enforces_total_limit: bool = False
@@ -484,4 +493,5 @@ def read_gradebook(folder: Path) -> Gradebook:
         OSError: There is none, or it cannot be read.
         msgspec.DecodeError: It is damaged.
     """
-    return msgspec.json.decode((folder / BOOK_FILE).read_bytes(), type=Gradebook)
+    stored = msgspec.json.decode((folder / BOOK_FILE).read_bytes())
+    return msgspec.convert(upgrade_gradebook(stored), Gradebook)

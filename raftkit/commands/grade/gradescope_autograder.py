@@ -98,8 +98,10 @@ def grade_one(
         is_over: Whether the time is up; then it ends, whatever is left.
 
     Raises:
+        RaftkitError: The rubric asks for another simulator version.
         OSError: Results cannot be written.
     """
+    rubric.require_its_simulator()
     grading = Grading(rubric, [submission_at(submission, KEY)], folder, isolation=isolation)
     grading.open(resume=False)
     results.parent.mkdir(parents=True, exist_ok=True)
@@ -185,10 +187,15 @@ def make_autograder(folder: Path, rubric_file: Path | None) -> Rubric:
     Raises:
         SuiteError: The rubric is refused.
         GradeError: A suite of it lies outside of its folder.
+        RaftkitError: It asks for another simulator version.
         OSError: It cannot be written.
     """
     with_suites = _with_suites(rubric_file) if rubric_file else []
-    handout = load_rubric(rubric_file).handout if rubric_file else None
+    handout = None
+    if rubric_file:
+        rubric = load_rubric(rubric_file)
+        rubric.require_its_simulator()
+        handout = rubric.handout
     of_handout = _without_solution(handout) if handout else {}
     folder.mkdir(parents=True, exist_ok=True)
     for sample in SAMPLES.iterdir():

@@ -24,7 +24,7 @@ from raftkit.commands.grade.execution.evidence import (
     own_paths,
     trace_folder,
 )
-from raftkit.commands.grade.execution.journal import GradingJournal, JournalEntry, key_of
+from raftkit.commands.grade.execution.journal import JournalEntry, KnownRuns, key_of
 from raftkit.commands.grade.execution.worker import Placement
 from raftkit.commands.grade.gradebook import (
     ApartOnly,
@@ -119,7 +119,7 @@ class Grader:
     """Grades by a rubric what a journal knows; ``folder`` is the grading's, ``mode`` how its runs are made."""
 
     def __init__(
-        self, rubric: Rubric, journal: GradingJournal, folder: Path, mode: RunMode, decisions: Decisions
+        self, rubric: Rubric, journal: KnownRuns, folder: Path, mode: RunMode, decisions: Decisions
     ) -> None:
         self._decisions = decisions
         self._variables: dict[str, tuple[str, ...]] = {}
@@ -133,7 +133,7 @@ class Grader:
         grades = self.by_apart(prepared)
         return tuple(
             msgspec.structs.replace(
-                grades.get(self._decisions.of(person.key).apart, grades[None]), **_identity(person)
+                grades.get(self._decisions.of(person.key).apart, grades[None]), **identity_of(person)
             )
             for person in prepared.submission.people
         )
@@ -215,9 +215,8 @@ class Grader:
         every = [tuple(self._runs(prepared, *each, enforced)) for each in zip(tests, counted, strict=True)]
         if not any(each.missing for each in counted):
             every = _with_unwritten(list(zip(tests, every, strict=True)))
-        is_zero = refused and has_cost_all(prepared, self._journal)
         points = [
-            Fraction(0) if is_zero or each.is_lost else test_points(test, runs)
+            Fraction(0) if each.is_lost else test_points(test, runs)
             for test, each, runs in zip(tests, counted, every, strict=True)
         ]
         points = [
@@ -234,7 +233,7 @@ class Grader:
             tests=tuple(test_grade(*one) for one in zip(tests, points, every, strict=True)),
             implementation=prepared.implementation,
             refused=own_paths(refused, prepared.folder),
-            found=found and own_paths(found, prepared.folder),
+            found=own_paths(found, prepared.folder),
             unreadable=prepared.unreadable,
             notes=prepared.notes,
             not_used=prepared.not_used,
@@ -243,7 +242,7 @@ class Grader:
             ran_without_isolation=any(every) and not prepared.mode(self._mode).isolate,
             audit_difference=self._journal.difference(prepared.submission.key, prepared.digest),
             over_total_limit=tuple(overrun.summary for overrun in overruns),
-            **_identity(prepared.submission.people[0]),
+            **identity_of(prepared.submission.people[0]),
         )
 
     def counted(
@@ -251,9 +250,7 @@ class Grader:
     ) -> CountedRuns:
         """What is known of a test, and what is still to be run."""
         find = partial(self._find, prepared, key_of(test.test), together=together)
-        look = self._journal.find(prepared.submission.key, prepared.digest)
-        # A grading that version 1 began goes on as it did, with all runs.
-        return counted_runs(test, find, may_skip=look is None or look.checks > 1)
+        return counted_runs(test, find)
 
     def _runs(
         self,
@@ -338,19 +335,14 @@ def _package(prepared: UnpackedSubmission, lab: str) -> str:
     return str(Path(prepared.implementation).parent.parent / lab)
 
 
-def refusal(prepared: UnpackedSubmission, journal: GradingJournal) -> str:
+def refusal(prepared: UnpackedSubmission, journal: KnownRuns) -> str:
     """Why a submission cannot be run: by what lies there, or by a look at its code; empty when it can."""
     look = journal.find(prepared.submission.key, prepared.digest)
     return prepared.refused or (look.refused if look else "")
 
 
-def has_cost_all(prepared: UnpackedSubmission, journal: GradingJournal) -> bool:
-    """Whether version 1 refused the submission; a grading that it began keeps its rule for all students."""
-    look = journal.find(prepared.submission.key, prepared.digest)
-    return look is not None and bool(look.refused) and look.checks == 1
-
-
-def _identity(person: Person) -> dict[str, Any]:
+def identity_of(person: Person) -> dict[str, Any]:
+    """Return the fields of a grade that say whose it is."""
     return {
         "student": person.name,
         "key": person.key,

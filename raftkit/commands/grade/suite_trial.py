@@ -18,7 +18,7 @@ from raftkit.commands.grade.execution.run_conditions import run_conditions
 from raftkit.commands.grade.execution.worker import LOST, GradingOutcome, GradingTask
 from raftkit.commands.grade.rubric import GradedTest, Rubric
 from raftkit.contract import locate
-from raftkit.model import CHECKS, Limits
+from raftkit.model import CHECKS, SIMULATOR_VERSION, Limits
 from raftkit.report.reported_result import repeat_command
 from raftkit.runner.repeating.one_version import with_one_version
 from raftkit.runs.batch.record.run_folder import case_folder, remove_run_folder
@@ -68,16 +68,22 @@ def designs_for(test: GradedTest) -> dict[str, str]:
 
 
 class SuiteTrials:
-    """The trials of one grading, kept in its folder. Each version of a test is tried once, with the rubric's seeds."""
+    """The trials of one grading, kept in its folder. Each version of a test is tried once, with the rubric's seeds.
 
-    def __init__(self, rubric: Rubric, folder: Path, schedule: int) -> None:
+    ``simulator`` and ``checks`` differ from today's only for a finished grading, whose trials are read but not made.
+    """
+
+    def __init__(
+        self, rubric: Rubric, folder: Path, simulator: int = SIMULATOR_VERSION, checks: int = CHECKS
+    ) -> None:
+        self._checks = checks
         self._folder = folder
-        self._mode = rubric.usual_mode(schedule)  # raftkit's own code needs no isolation
+        self._mode = replace(rubric.usual_mode(), schedule=simulator)  # raftkit's own code needs no isolation
         self._limits = Limits(test_ns=rubric.limits.test_ns)  # the other limits may be meant for Go
         own = [test for test in rubric.suite_tests if not Path(test.test.suite).is_relative_to(suites_dir())]
         terms = run_conditions(self._limits, self._mode)
         own_rubric = replace(rubric, tests=tuple(own))
-        self._digests = with_one_version(lambda: resume_fingerprint(own_rubric, terms, schedule)).tests
+        self._digests = with_one_version(lambda: resume_fingerprint(own_rubric, terms)).tests
         self._tests = own
         self._trials: dict[str, Trial] = {}
         with suppress(OSError, msgspec.DecodeError, UnicodeDecodeError):
@@ -94,6 +100,10 @@ class SuiteTrials:
     def missing(self) -> list[GradedTest]:
         """Return the tests that are still to be tried."""
         return [test for test, trial in self.results() if trial.obstacle]
+
+    def forget_missing(self) -> None:
+        """Leave out the tests that have not been tried."""
+        self._tests = [test for test, trial in self.results() if not trial.obstacle]
 
     def run(self, pool: Pool[GradingTask]) -> None:
         """Make the missing trials, and store each as it ends.
@@ -116,7 +126,7 @@ class SuiteTrials:
         return repeat_command([name], design, trial.seed, run_options(self._limits, self._mode))
 
     def _key(self, test: GradedTest) -> str:
-        conditions = test.seeds, self._limits.test_ns, self._mode.schedule, CHECKS, [*designs_for(test)]
+        conditions = test.seeds, self._limits.test_ns, self._mode.schedule, self._checks, [*designs_for(test)]
         return sha256(repr((test.test.id, self.version(test), conditions)).encode()).hexdigest()
 
     def _try(self, test: GradedTest, pool: Pool[GradingTask]) -> Trial:

@@ -31,9 +31,7 @@ class CountedRuns:
     is_lost: bool = False
 
 
-def counted_runs(
-    test: GradedTest, find: Callable[[int], JournalEntry | None], *, may_skip: bool
-) -> CountedRuns:
+def counted_runs(test: GradedTest, find: Callable[[int], JournalEntry | None]) -> CountedRuns:
     """Choose the runs that count; ``find`` returns what is known of a seed.
 
     Others are asked for once all of the rubric's seeds are known, and only as many as are needed: so the choice
@@ -42,7 +40,7 @@ def counted_runs(
     found = {seed: find(seed) for seed in test.seeds}
     known = [line for line in found.values() if line is not None]
     missing = [seed for seed, line in found.items() if line is None]
-    first = test.deciding_seeds if missing and may_skip else ()
+    first = test.deciding_seeds if missing else ()
     deciding = [line for line in known if line.seed in first]
     if first and _break_one_rule(deciding):
         if len(deciding) == len(first):

@@ -6,6 +6,7 @@ import sys
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path, PurePath
+from typing import Any
 
 import msgspec
 
@@ -29,7 +30,8 @@ from raftkit.runs.batch.record.run_folder import (
     repeat_test,
     write_run_folder,
 )
-from raftkit.stored.failure import read_failure
+from raftkit.stored.failure import read_failure, upgrade_failure
+from raftkit.stored.recipe import upgrade_recipe
 from raftkit.support.paths import RESULT_FILE
 from raftkit.support.submission_folder import EVIDENCE
 
@@ -159,7 +161,10 @@ def clock_of(folder: Path) -> Clock:
 def kept_run(folder: Path) -> KeptRun:
     """The evidence that was left in a folder; it is empty if there is none that is whole."""
     try:
-        return msgspec.json.decode((folder / RESULT_FILE).read_bytes(), type=KeptRun)
+        stored = msgspec.json.decode((folder / RESULT_FILE).read_bytes(), type=dict[str, Any])
+        stored["failure"] = upgrade_failure(stored.get("failure"))
+        stored["recipe"] = upgrade_recipe(stored.get("recipe"))
+        return msgspec.convert(stored, KeptRun)
     except (OSError, msgspec.DecodeError, UnicodeDecodeError):
         return KeptRun()
 

@@ -8,14 +8,14 @@ import msgspec
 
 from raftkit.commands.grade.execution.evidence import MESSAGE_CHECK_FILE, TRACES
 from raftkit.commands.grade.execution.fingerprint import ResumeFingerprint, read_fingerprint
-from raftkit.commands.grade.execution.journal import JournalEntry
-from raftkit.runs.batch.record.journal import JOURNAL_FILE, JournalReader
+from raftkit.commands.grade.execution.journal import read_journal
+from raftkit.runs.batch.record.journal import JOURNAL_FILE
 from raftkit.support.files import AtomicFile
 from raftkit.support.submission_folder import EVIDENCE
 
 
 def join_gradings(folder: Path, others: Sequence[Path], fingerprint: ResumeFingerprint) -> None:
-    """Take over the runs of other gradings, and the failures that they have kept.
+    """Take over the runs of other gradings with today's simulator, and the failures that they have kept.
 
     Args:
         folder: Where this grading is, which has begun.
@@ -31,15 +31,16 @@ def join_gradings(folder: Path, others: Sequence[Path], fingerprint: ResumeFinge
     known = set(lines)
     for other in others:
         theirs = read_fingerprint(other)
+        if theirs.schedule != fingerprint.schedule:
+            continue  # the same seed is another run here
         same = _same_tests(theirs, fingerprint)
-        for entry in JournalReader(other / JOURNAL_FILE, JournalEntry).new(to_the_end=True):
+        for entry in read_journal(other):
             if not entry.test or entry.test in same:
                 line = msgspec.json.encode(msgspec.structs.replace(entry, test=same.get(entry.test, "")))
                 lines += [] if line in known else [line]
                 known.add(line)
-        if theirs.schedule == fingerprint.schedule:  # else the same seed is another run here
-            _copy_traces(other, folder)
-            _copy_message_checks(other, folder)
+        _copy_traces(other, folder)
+        _copy_message_checks(other, folder)
     AtomicFile(journal).write(b"".join(line + b"\n" for line in lines))
 
 

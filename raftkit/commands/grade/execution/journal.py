@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Collection, Iterator
 from enum import StrEnum
 from pathlib import Path
+from typing import Any
 
 import msgspec
 
@@ -13,11 +14,20 @@ from raftkit.commands.grade.execution.run_conditions import RunConditions
 from raftkit.commands.grade.execution.worker import CANNOT_RUN, GradingOutcome, Placement
 from raftkit.commands.grade.gradebook import STARVED
 from raftkit.errors import Refusal
-from raftkit.model import CHECKS, MACHINE_FAULT, MISSING_PARTS, SECOND, NotJudged, Result, Verdict
+from raftkit.model import (
+    CHECKS,
+    MACHINE_FAULT,
+    MISSING_PARTS,
+    SECOND,
+    SIMULATOR_VERSION,
+    NotJudged,
+    Result,
+    Verdict,
+)
 from raftkit.runner.explaining.failure_signature import FailureSignature, failure_signature
 from raftkit.runs.batch.plan.spec import PlannedTest
-from raftkit.runs.batch.record.journal import JOURNAL_FILE, Journal, JournalReader
-from raftkit.support.stored_texts import lacked_module
+from raftkit.runs.batch.record.journal import JOURNAL_FILE, Journal
+from raftkit.stored.grading import upgrade_journal_entry
 
 _Key = tuple[str, str, str, int, Placement | None]
 
@@ -50,13 +60,13 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
         submission: SHA-256 of what was handed in, so that what is handed in anew is run anew.
         test: The suite's path and the test's name in it; empty for the check.
         refused: Why the submission cannot be plugged in.
-        refusal: The same for programs; None in journals that do not say it.
-        found: The first line of what the refusal has found; as above.
+        refusal: The same for programs.
+        found: The first line of what the refusal has found.
         unjudged: Why this says nothing about the submission.
         slow_ns: The part of ``lab_ns`` that slow places took, which counts for no limit.
-        schedule: What its seed was turned into; 1 in journals that do not say it.
-        checks: By which checks it was judged; as above.
-        terms: Under which it was made; None in journals that do not say it.
+        schedule: The simulator version that has made it.
+        checks: By which checks it was judged.
+        terms: Under which it was made.
         not_judged: What checks could not see in this run.
         claim: None if the run was made in the usual way.
         difference: How the run differs from its claim; empty if it does not, or had none.
@@ -70,44 +80,63 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     verdict: Verdict = Verdict.PASSED
     refused: str = ""
     refusal: Refusal | None = None
-    found: str | None = None
+    found: str = ""
     unjudged: str = ""
     broke: FailureSignature | None = None
     lab_ns: int = 0
     slow_ns: int = 0
     cpu_seconds: float = 0.0
     tries: int = 1
-    schedule: int = 1
-    checks: int = 1
-    terms: RunConditions | None = None
+    schedule: int
+    checks: int
+    terms: RunConditions
     not_judged: tuple[NotJudged, ...] = ()
     claim: Claim | None = None
     difference: str = ""
     comparison: Placement | None = None
 
-    def change(self, now: RunConditions, schedule: int) -> str:
+    def change(self, now: RunConditions) -> str:
         """Say why this may end otherwise under today's terms; empty when it may not."""
-        kind = self.broke.kind if self.broke else ""
-        # raftkit's checks do not judge the course's tests. But a lab that did not build may build now.
-        is_verdict_of_course = is_course_test(self.test) and kind != "ContractBroken" and not self.unjudged
-        has_older_checks = self.checks != CHECKS and not is_verdict_of_course
-        if self.terms is None or has_older_checks:
-            return "by an older raftkit" if self.test else ""
-        if self.test and self.schedule != schedule:
+        if self.schedule != SIMULATOR_VERSION:
             return f"with simulator version {self.schedule}"
-        return self.terms.change(now, self.verdict, kind, self.lab_ns, self.cpu_seconds)
+        # raftkit's checks do not judge the course's tests. But a lab that did not build may build now.
+        is_verdict_of_course = (
+            is_course_test(self.test) and self._kind != "ContractBroken" and not self.unjudged
+        )
+        if self.checks != CHECKS and not is_verdict_of_course:
+            return "by an older raftkit" if self.test else ""
+        return self.changed_terms(now)
+
+    def changed_terms(self, now: RunConditions) -> str:
+        """The same, if it was made by the same raftkit."""
+        return self.terms.change(now, self.verdict, self._kind, self.lab_ns, self.cpu_seconds)
 
     def is_repeated(self, *, again: bool) -> bool:
         """Whether ``--resume`` makes it again, with or without ``--again``."""
-        kind = self.broke.kind if self.broke else ""
         if again:
-            return bool(self.unjudged or self.refused) or kind == CANNOT_RUN
-        is_raftkits_own = self.verdict is Verdict.ERROR and kind not in (MACHINE_FAULT, STARVED)
+            return bool(self.unjudged or self.refused) or self._kind == CANNOT_RUN
+        is_raftkits_own = self.verdict is Verdict.ERROR and self._kind not in (MACHINE_FAULT, STARVED)
         return bool(self.unjudged) and not is_raftkits_own
 
     @property
     def lab_seconds(self) -> float:
         return self.lab_ns / SECOND
+
+    @property
+    def _kind(self) -> str:
+        return self.broke.kind if self.broke else ""
+
+
+def read_journal(folder: Path) -> Iterator[JournalEntry]:
+    """Yield the entries of a grading's journal, if it has one. A line that a kill has cut off is skipped."""
+    with contextlib.suppress(FileNotFoundError), open(folder / JOURNAL_FILE, "rb") as file:
+        for line in file:
+            try:
+                stored = msgspec.json.decode(line, type=dict[str, Any])
+                entry = msgspec.convert(upgrade_journal_entry(stored), JournalEntry)
+            except (msgspec.DecodeError, UnicodeDecodeError):
+                continue
+            yield entry
 
 
 def key_of(test: PlannedTest) -> str:
@@ -120,57 +149,19 @@ def is_course_test(key: str) -> bool:
     return bool(key) and not os.path.isabs(key)
 
 
-class GradingJournal:
-    """The journal of a grading, and its entries.
+class KnownRuns:
+    """The entries that count. ``audit`` is the share of claims that is repeated."""
 
-    Attributes:
-        older: How many runs were made in a way that is no longer today's, by that way: all points must be earned
-            alike, so that these count as not run. They stay in the journal, and count again where their way does.
-    """
-
-    def __init__(
-        self,
-        folder: Path,
-        terms: RunConditions,
-        schedule: int,
-        *,
-        again: bool,
-        trusted: Collection[str] = (),
-        audit: float = 0.0,
-    ) -> None:
-        """Open it.
-
-        Args:
-            terms: Under which runs are made now.
-            schedule: What their seeds are turned into.
-            again: Whether all that could not be judged, loaded or built counts as not run. What the machine has
-                kept from being judged always does.
-            trusted: Students whose submissions are not isolated, whatever the terms say.
-            audit: The share of claims that is repeated; without one, claims count as not run.
-
-        Raises:
-            OSError: It cannot be written.
-        """
-        self._terms = terms
-        self._lines: dict[_Key, JournalEntry] = {}
+    def __init__(self, audit: float) -> None:
         self._audit = audit
+        self._lines: dict[_Key, JournalEntry] = {}
         self._differences: dict[tuple[str, str], str] = {}
-        older: dict[_Key, str] = {}
-        for line in JournalReader(folder / JOURNAL_FILE, JournalEntry).new(to_the_end=True):
-            if _needs_package(line):
-                continue
-            self._note_difference(line)
-            own_terms = _without_isolation(terms) if line.student in trusted else terms
-            if change := line.change(own_terms, schedule):
-                if not line.comparison:
-                    older[_key(line)] = change
-            elif line.claim and not audit:
-                older[_key(line)] = "with --audit"
-            elif not (line.claim and self._is_judged(line)):  # a joined grading may have both
-                self._lines[_key(line)] = line
-        self.older = Counter(change for key, change in older.items() if key not in self._lines and key[2])
-        self._lines = {key: line for key, line in self._lines.items() if not line.is_repeated(again=again)}
-        self._journal = Journal(folder / JOURNAL_FILE)
+
+    def add(self, line: JournalEntry) -> None:
+        """Let a stored entry count, in place of an earlier one for the same run."""
+        self._note_difference(line)
+        if not (line.claim and self._is_judged(line)):  # a joined grading may have both
+            self._lines[_key(line)] = line
 
     def find(
         self,
@@ -200,6 +191,68 @@ class GradingJournal:
         """Whether this is a claim, and no sample of today's size was drawn from it."""
         return line.claim is not None and line.claim.share < self._audit
 
+    def knows(self, student: str, submission: str) -> bool:
+        """Whether anything was ever run of what this student has handed in."""
+        return any(line.student == student and line.submission == submission for line in self._lines.values())
+
+    def _note_difference(self, line: JournalEntry) -> None:
+        if line.difference:
+            self._differences.setdefault((line.student, line.submission), line.difference)
+
+    def _is_judged(self, line: JournalEntry) -> bool:
+        """Whether the same run has been judged in the usual way."""
+        known = self._lines.get(_key(line))
+        return known is not None and not (known.claim or known.unjudged)
+
+
+class GradingJournal(KnownRuns):
+    """The journal of a grading, and its entries.
+
+    Attributes:
+        older: How many runs were made in a way that is no longer today's, by that way: all points must be earned
+            alike, so that these count as not run. They stay in the journal, and count again where their way does.
+    """
+
+    def __init__(
+        self,
+        folder: Path,
+        terms: RunConditions,
+        *,
+        again: bool,
+        trusted: Collection[str] = (),
+        audit: float = 0.0,
+    ) -> None:
+        """Open it.
+
+        Args:
+            terms: Under which runs are made now.
+            again: Whether all that could not be judged, loaded or built counts as not run. What the machine has
+                kept from being judged always does.
+            trusted: Students whose submissions are not isolated, whatever the terms say.
+            audit: The share of claims that is repeated; without one, claims count as not run.
+
+        Raises:
+            OSError: It cannot be written.
+        """
+        super().__init__(audit)
+        self._terms = terms
+        older: dict[_Key, str] = {}
+        for line in read_journal(folder):
+            if line.refusal is Refusal.MISSING_MODULE and not line.test:
+                continue  # this machine may have the package by now
+            self._note_difference(line)
+            own_terms = _without_isolation(terms) if line.student in trusted else terms
+            if change := line.change(own_terms):
+                if not line.comparison:
+                    older[_key(line)] = change
+            elif line.claim and not audit:
+                older[_key(line)] = "with --audit"
+            else:
+                self.add(line)
+        self.older = Counter(change for key, change in older.items() if key not in self._lines and key[2])
+        self._lines = {key: line for key, line in self._lines.items() if not line.is_repeated(again=again)}
+        self._journal = Journal(folder / JOURNAL_FILE)
+
     def note_sample(self, claims: list[JournalEntry], sample: list[JournalEntry]) -> None:
         """Append which claims are repeated and, only then, which are accepted: a kill between them accepts none.
 
@@ -213,10 +266,6 @@ class GradingJournal:
             self._append(
                 msgspec.structs.replace(line, claim=Claim(line.claim.trace_digest, state, self._audit))
             )
-
-    def knows(self, student: str, submission: str) -> bool:
-        """Whether anything was ever run of what this student has handed in."""
-        return any(line.student == student and line.submission == submission for line in self._lines.values())
 
     def note(self, outcome: GradingOutcome, submission: str, test: str) -> JournalEntry:
         """Append the outcome of a task.
@@ -234,7 +283,7 @@ class GradingJournal:
             verdict=result.verdict if result else Verdict.PASSED,
             refused=outcome.refused,
             refusal=outcome.refusal,
-            found=outcome.found if outcome.refused else None,
+            found=outcome.found if outcome.refused else "",
             unjudged=outcome.unjudged,
             broke=_signature(result, task.implementation) if result else None,
             lab_ns=result.lab_ns if result else 0,
@@ -242,7 +291,7 @@ class GradingJournal:
             cpu_seconds=round(result.cpu_seconds, 3) if result else 0.0,
             tries=outcome.tries,
             not_judged=result.not_judged if result else (),
-            schedule=task.mode.schedule,
+            schedule=SIMULATOR_VERSION,
             checks=CHECKS,
             terms=self._terms if task.mode.isolate else _without_isolation(self._terms),
             claim=Claim(result.trace_digest) if result and outcome.is_claim else None,
@@ -256,15 +305,6 @@ class GradingJournal:
         self._journal.append(line)
         self._lines[_key(line)] = line
         self._note_difference(line)
-
-    def _note_difference(self, line: JournalEntry) -> None:
-        if line.difference:
-            self._differences.setdefault((line.student, line.submission), line.difference)
-
-    def _is_judged(self, line: JournalEntry) -> bool:
-        """Whether the same run has been judged in the usual way."""
-        known = self._lines.get(_key(line))
-        return known is not None and not (known.claim or known.unjudged)
 
     @contextlib.contextmanager
     def closing(self) -> Iterator[None]:
@@ -291,12 +331,6 @@ def _difference(earlier: JournalEntry, result: Result) -> str:
 def _skipped_checks(run: JournalEntry | Result) -> list[tuple[str, ...]]:
     """The names, without the sentences: another release may word those differently."""
     return [each.oracles for each in run.not_judged]
-
-
-def _needs_package(look: JournalEntry) -> bool:
-    """Whether a submission was refused for what this machine may have by now: a package that it imports."""
-    is_missing = look.refusal is Refusal.MISSING_MODULE if look.refusal else lacked_module(look.refused)
-    return is_missing and not look.test
 
 
 def _without_isolation(terms: RunConditions) -> RunConditions:

@@ -24,7 +24,7 @@ from raftkit.commands.grade.execution.machine_health import machine_problem, pos
 from raftkit.commands.grade.gradebook import STARVED
 from raftkit.commands.grade.submissions.layers import spec_for
 from raftkit.errors import ContractError, MachineFault, NoIsolation, Refusal
-from raftkit.model import MACHINE_FAULT, SIMULATOR_VERSION, Failure, Result, RunMode, Verdict
+from raftkit.model import MACHINE_FAULT, Failure, Result, RunMode, Verdict
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient, never_cancel
 from raftkit.runner.judging.machine_check import as_error
@@ -67,7 +67,7 @@ class GradingTask(RunTask, frozen=True, kw_only=True):
     """
 
     student: str
-    mode: RunMode = RunMode(isolate=True, apart=True, schedule=SIMULATOR_VERSION)
+    mode: RunMode = RunMode(isolate=True, apart=True)
     is_instrumented: bool = False
     failed: GradedFailure | None = None
     is_trial: bool = False

@@ -71,7 +71,7 @@ def _read_checksums(folder: Path) -> Checksums:
     try:
         return msgspec.json.decode((folder / CHECKSUMS_FILE).read_bytes(), type=Checksums)
     except (FileNotFoundError, msgspec.DecodeError):
-        return {}  # as in a grading from before 2.0.0: each file that cannot be verified is kept
+        return {}  # each file that cannot be verified is kept
 
 
 def _has_same_cells(path: Path) -> bool:

@@ -42,6 +42,7 @@ def decided_grade(grade: StudentGrade, decision: Decision, rule: LateRule, attem
         late_days=late_days,
         decision=": ".join(filter(None, (told, decision.reason))),
         is_by_hand=decision.points is not None,
+        tests_by_hand=len(decision.tests) if decision.points is None else 0,
     )
 
 

@@ -32,7 +32,7 @@ class DecisionFiles:
     @property
     def own(self) -> list[Path]:
         """Those among the results and beside the rubric."""
-        return _in_folders(*dict.fromkeys((self.out, self.beside_rubric)))
+        return own_files(*dict.fromkeys((self.out, self.beside_rubric)))
 
     @property
     def joined(self) -> list[Path]:
@@ -58,10 +58,11 @@ class DecisionFiles:
         }
 
 
-def _in_folders(*folders: Path) -> list[Path]:
+def own_files(*folders: Path) -> list[Path]:
+    """Return the files with decisions that lie directly in these folders."""
     return [path for name in (DECISIONS_FILE, DECISIONS_TABLE) for path in files_called(name, *folders)]
 
 
 def with_joined(folder: Path) -> list[Path]:
     """Return the files of a grading, and its copies of those that it has joined."""
-    return _in_folders(folder, *sorted((folder / JOINED).rglob("*")))
+    return own_files(folder, *sorted((folder / JOINED).rglob("*")))

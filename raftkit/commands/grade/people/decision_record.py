@@ -13,12 +13,13 @@ from pathlib import Path
 import msgspec
 
 from raftkit.commands.grade.execution.fingerprint import GradeError
-from raftkit.commands.grade.execution.journal import JournalEntry
-from raftkit.commands.grade.gradebook import StudentGrade, read_gradebook
+from raftkit.commands.grade.execution.journal import read_journal
+from raftkit.commands.grade.gradebook import Gradebook, StudentGrade, read_gradebook
 from raftkit.commands.grade.people.stamps import with_subject
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
-from raftkit.runs.batch.record.journal import JOURNAL_FILE, JournalReader
+from raftkit.model import SIMULATOR_VERSION
+from raftkit.stored.decisions import FORMAT, REPLACED_STAMP, record_of_resubmissions, upgrade_record
 from raftkit.support.files import AtomicFile
 from raftkit.support.paths import relative_path
 
@@ -32,10 +33,6 @@ class ShownWork(msgspec.Struct, frozen=True, kw_only=True):
     graded: str
 
 
-_EARLIER = ShownWork(own="earlier", graded="earlier")
-"""In place of the stamp of a submission that was replaced before there were stamps."""
-
-
 class DecisionRecord(msgspec.Struct, kw_only=True):
     """The content of ``decided.json``.
 
@@ -44,7 +41,7 @@ class DecisionRecord(msgspec.Struct, kw_only=True):
         shown: By :func:`record_keys`, each person's work in the last session.
         exported: By the same keys, all points that the import files have had.
         covered: By the identity of each line for the whole class, the sets of submissions that the staff has seen
-            together. There is one for each joined share. Release 1.4.0 had a single set, in ``lines``.
+            together. There is one for each joined share.
         zeros: By its stamp, the submissions that each question about zeros has shown.
         doubted: The identities of the joined lines that an assistant may have withdrawn since.
     """
@@ -55,11 +52,12 @@ class DecisionRecord(msgspec.Struct, kw_only=True):
     covered: dict[str, list[list[str]]] = {}
     zeros: dict[str, list[str]] = {}
     doubted: list[str] = []
+    format: int = FORMAT
 
     @property
     def has_session(self) -> bool:
         """Whether it says whose work the staff has seen."""
-        return any(work != _EARLIER for work in self.shown.values())
+        return any(work.own != REPLACED_STAMP for work in self.shown.values())
 
     def last_shown(self, person: Person) -> ShownWork | None:
         """Return a person's work in the last session; None if the person is new."""
@@ -126,10 +124,7 @@ def _record_in(folder: Path, prepared: Sequence[UnpackedSubmission]) -> Decision
     with suppress(OSError, msgspec.DecodeError, UnicodeDecodeError):
         book = read_gradebook(folder)
     try:
-        record = msgspec.json.decode(file.read_bytes(), type=DecisionRecord)
-    except (FileNotFoundError, NotADirectoryError):
-        replaced = _resubmitted(folder, book.students, prepared) if book else ()
-        record = DecisionRecord(shown=dict.fromkeys(replaced, _EARLIER))
+        record = msgspec.convert(_stored_record(folder, book, prepared), DecisionRecord)
     except (msgspec.DecodeError, UnicodeDecodeError):
         raise GradeError(
             f"{relative_path(str(file))} is damaged\n"
@@ -148,19 +143,36 @@ def _record_in(folder: Path, prepared: Sequence[UnpackedSubmission]) -> Decision
             if (points := book.scaled(grade.points)) is not None:
                 for key in record_keys(grade):
                     record.exported[key] = sorted({*record.exported.get(key, ()), points})
+        if book.schedule != SIMULATOR_VERSION:
+            _rename_digests(record, prepared, book.schedule)
     return record
 
 
-def _resubmitted(
-    folder: Path, grades: Sequence[StudentGrade], prepared: Sequence[UnpackedSubmission]
-) -> Iterator[str]:
-    """Releases up to 1.3.0 kept no record, but their gradebook and journal show who has had other code before."""
-    graded = {key: grade.digest for grade in grades for key in record_keys(grade)}
+def _stored_record(folder: Path, book: Gradebook | None, prepared: Sequence[UnpackedSubmission]) -> object:
+    try:
+        stored = msgspec.json.decode((folder / RECORD_FILE).read_bytes())
+    except (FileNotFoundError, NotADirectoryError):
+        return record_of_resubmissions(_resubmitted(folder, book, prepared) if book else ())
+    return upgrade_record(stored, {grade.key for grade in book.students} if book else ())
+
+
+def _rename_digests(record: DecisionRecord, prepared: Sequence[UnpackedSubmission], simulator: int) -> None:
+    """A confirmed zero names its submission by a digest, which an earlier release may have computed differently."""
+    renamed = {older: one.digest for one in prepared for older in one.older_digests(simulator)}
+    for stamps in record.zeros.values():
+        for position, stamp in enumerate(stamps):
+            digest, _, rest = stamp.partition(" ")
+            stamps[position] = f"{renamed.get(digest, digest)} {rest}"
+
+
+def _resubmitted(folder: Path, book: Gradebook, prepared: Sequence[UnpackedSubmission]) -> Iterator[str]:
+    """Without a record, the gradebook and the journal still show who has had other code before."""
+    graded = {key: grade.digest for grade in book.students for key in record_keys(grade)}
     run: dict[str, set[str]] = {}
-    for entry in JournalReader(folder / JOURNAL_FILE, JournalEntry).new(to_the_end=True):
+    for entry in read_journal(folder):
         run.setdefault(entry.student, set()).add(entry.submission)
     for one in prepared:
         keys = record_keys(one.submission.people[0])
         digests = {graded[key] for key in keys if key in graded} | run.get(one.submission.key, set())
-        if digests - {one.digest}:
+        if digests - {one.digest, *one.older_digests(book.schedule)}:
             yield from (key for person in one.submission.people for key in record_keys(person))

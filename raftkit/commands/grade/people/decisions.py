@@ -9,8 +9,10 @@ from dataclasses import replace
 from datetime import datetime
 from pathlib import Path
 
+import msgspec
+
 from raftkit.commands.grade.gradebook import StudentGrade
-from raftkit.commands.grade.people.decided_points import decided_grade
+from raftkit.commands.grade.people.decided_points import decided_grade, kept_mark
 from raftkit.commands.grade.people.decision import FIELDS, UNDECIDED, Decision, add_up, read_decision
 from raftkit.commands.grade.people.decision_lines import entries_in, yaml_text
 from raftkit.commands.grade.people.decision_record import (
@@ -23,6 +25,7 @@ from raftkit.commands.grade.people.decision_record import (
 from raftkit.commands.grade.people.decisions_table import decisions_in
 from raftkit.commands.grade.people.groups import join_groups, people_called, submission_of
 from raftkit.commands.grade.people.late_days import LateRule
+from raftkit.commands.grade.people.roster import Roster
 from raftkit.commands.grade.people.stamps import NOTHING, dates_of, files_part, files_stamp, with_subject
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.submission import Attempt, Person, Submission, folded
@@ -235,8 +238,6 @@ class Decisions:
         if key in record.covered or not record.has_session:
             return record.covered.get(key, [])
         shown = self._shown_in(record)
-        if key in record.lines:
-            return [[stamp for stamp in record.lines[key] if stamp.rpartition(" ")[2] in shown]]
         return [[personal_stamp(person, work.own) for person, work in shown.items()]]
 
     def _subjects(self, line: Decision, seen: Mapping[str, ShownWork]) -> list[str]:
@@ -329,9 +330,14 @@ class Decisions:
             self._names[person.key] = next((name for name in own if "\\" not in yaml_text(name)), person.key)
         return yaml_text(self._names[person.key])
 
-    def graded(self, grade: StudentGrade, rule: LateRule, attempt: Attempt) -> StudentGrade:
+    def graded(
+        self, grade: StudentGrade, rule: LateRule, submission: Submission, roster: Roster | None
+    ) -> StudentGrade:
         """Return a grade as it was decided, by the staff and by the rubric's rule for late days."""
-        return decided_grade(grade, self.of(grade.key), rule, attempt)
+        decision = self.of(grade.key)
+        grade = decided_grade(grade, decision, rule, submission.attempt_of(grade.key))
+        mark = roster.mark_of(grade.key) if roster else ""
+        return msgspec.structs.replace(grade, kept_mark=kept_mark(mark, decision))
 
 
 def read_decisions(path: Path) -> tuple[list[Decision], list[str]]:

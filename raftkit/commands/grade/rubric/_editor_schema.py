@@ -9,7 +9,6 @@ from typing import Any
 
 from raftkit.commands.grade.gradebook import Visibility
 from raftkit.commands.grade.rubric.reader import FIELDS, MOST_POINTS, MOST_SEEDS, PART_FIELDS, TEST_FIELDS
-from raftkit.model import SIMULATOR_VERSION
 
 FILE = Path(__file__).parents[4] / "docs" / "rubric.schema.json"
 Schema = dict[str, Any]
@@ -56,9 +55,8 @@ _FIELD: dict[str, Schema] = {
     "schedule": {
         "type": "integer",
         "minimum": 1,
-        "maximum": SIMULATOR_VERSION,
-        "description": "The simulator version. Set it to get the same runs after you upgrade raftkit. Default: "
-        "the newest version; --resume keeps the version with which grading began.",
+        "description": "Make no run unless raftkit has this simulator version, so that an upgrade cannot change "
+        "a grade. A finished grading run of that version still takes new decisions.",
     },
     "deadline": {
         "type": "string",

@@ -5,7 +5,7 @@ A refusal points at file, line and column, as those of suites do.
 
 import hashlib
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import replace
 from datetime import datetime
 from fractions import Fraction
@@ -146,8 +146,11 @@ AnyTest = Test | PlannedTest
 """One of a suite, or one of the course's."""
 
 
-def load_rubric(path: Path) -> Rubric:
+def load_rubric(path: Path, known_tests: Collection[str] | None = None) -> Rubric:
     """Read and check a rubric; suites that it names lie beside it.
+
+    Args:
+        known_tests: The ids of the only tests to take from raftkit's suites, which may have grown since a grading.
 
     Raises:
         SuiteError: It is not a well-formed rubric, or one of its suites is refused.
@@ -160,7 +163,7 @@ def load_rubric(path: Path) -> Rubric:
         required=("seeds", "parts"),
     )
     usual = _Terms(seeds_of(fields["seeds"]), PASS_RATE, Visibility.ALL).changed(fields)
-    reader = _Reader(path.parent, usual, fields.get("tests_from"))
+    reader = _Reader(path.parent, usual, fields.get("tests_from"), known_tests)
     parts = fields["parts"]
     if not isinstance(parts, Mapping) or not parts.entries:
         raise parts.place.error(
@@ -231,7 +234,10 @@ class _Terms(msgspec.Struct, frozen=True):
 class _Reader:
     """Takes one part after another."""
 
-    def __init__(self, folder: Path, usual: _Terms, tests_from: YamlNode | None) -> None:
+    def __init__(
+        self, folder: Path, usual: _Terms, tests_from: YamlNode | None, known_tests: Collection[str] | None
+    ) -> None:
+        self._known_tests = known_tests
         self.handout: Handout | None = None
         self._tests_from = tests_from
         self.points: dict[str, Fraction] = {}
@@ -279,6 +285,8 @@ class _Reader:
             names = [_name_of(item, tests) for item in listed.items]
             tests, listed = [test for test in tests if test.id in names], None
         own = {} if listed is None else _own(listed, tests, terms)
+        if self._known_tests is not None and "suite" not in fields:
+            tests = [test for test in tests if test.id in self._known_tests or test.id in own]
         share = _share(name, points, tests, own, fields["points"].place)
         for test in tests:
             worth, its_terms = own.get(test.id, (None, terms))

@@ -9,7 +9,7 @@ from jinja2 import DictLoader, Environment, StrictUndefined
 from markupsafe import Markup
 
 import raftkit
-from raftkit.commands.grade.gradebook import StudentGrade
+from raftkit.commands.grade.gradebook import StudentGrade, refusal_in_words
 from raftkit.course.names import rename_tests
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import Failure, seconds
@@ -20,7 +20,6 @@ from raftkit.report.failure.source_listing import code_place, listing
 from raftkit.report.failure.wait_rows import wait_lines
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.timeline import palette, policy_hash
-from raftkit.support.stored_texts import refusal_in_words
 from raftkit.support.text import cut_lines, format_duration, pluralize, sanitize_lines
 
 # -- Wording of points and results
