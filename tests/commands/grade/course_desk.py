@@ -9,6 +9,7 @@ from grade_fakes import FakePool
 
 from raftkit.commands.grade import grading, read_gradebook, session
 from raftkit.commands.grade.execution.worker import GradingOutcome
+from raftkit.commands.grade.output import session_output
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.same_code import SameCode
 
@@ -39,10 +40,10 @@ def _rubric(text):
     return load_rubric(Path("rubric.yaml"))
 
 
-def _cached_fingerprint(rubric, terms, schedule):
-    key = tuple(test.test.id for test in rubric.tests), schedule
+def _cached_fingerprint(rubric, terms):
+    key = tuple(test.test.id for test in rubric.tests)
     if key not in _fingerprints:
-        _fingerprints[key] = _fingerprint(rubric, terms, schedule)
+        _fingerprints[key] = _fingerprint(rubric, terms)
     return _fingerprints[key]
 
 
@@ -59,8 +60,8 @@ class Desk:
         # Reading the suites and making the pages would take most of the time.
         monkeypatch.setattr(session, "load_rubric", lambda path: _rubric(path.read_text()))
         monkeypatch.setattr(grading, "resume_fingerprint", _cached_fingerprint)
-        monkeypatch.setattr(session, "write_student", lambda *_: None)
-        monkeypatch.setattr(session, "write_feedback", lambda *_: {})
+        monkeypatch.setattr(session_output, "write_student", lambda *_: None)
+        monkeypatch.setattr(session_output, "write_feedback", lambda *_: {})
         monkeypatch.setattr("raftkit.commands.grade.output.class_page", lambda _: b"")
         monkeypatch.setattr(grading.Grading, "examine", lambda *_: None)
         monkeypatch.setattr(grading, "same_code", _copies)

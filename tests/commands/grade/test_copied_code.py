@@ -7,7 +7,6 @@ import re
 import tomllib
 from contextlib import ExitStack
 from dataclasses import replace
-from hashlib import sha256
 from pathlib import Path
 
 import pytest
@@ -169,14 +168,6 @@ def test_a_shipped_solution_keeps_its_points(tmp_path: Path) -> None:
 def test_all_files_are_compared(tmp_path: Path, same: Files, name: str, told: str) -> None:
     prepared = laid_out(tmp_path, a=same | {name: "a = 1\n"}, b=same | {name: "b = 2\n"})
     assert list(map(str, same_code(prepared))) == [f"{told} was submitted by: a; b"] * bool(told)
-
-
-def test_the_skeleton_of_an_earlier_version_is_no_copy(tmp_path: Path, monkeypatch) -> None:
-    earlier = "class Raft:\npass"
-    prepared = laid_out(tmp_path, a={"raft.py": earlier}, b={"raft.py": earlier})
-    assert [each.what for each in same_code(prepared)] == ["the same code"]
-    monkeypatch.setitem(same_code.__globals__, "EARLIER_SKELETONS", {sha256(earlier.encode()).digest()})
-    assert [each.what for each in same_code(prepared)] == ["the unchanged skeleton from `raftkit new`"]
 
 
 def test_the_go_skeleton_is_unchanged_only_if_all_its_files_are(tmp_path: Path) -> None:

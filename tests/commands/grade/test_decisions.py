@@ -159,7 +159,7 @@ def test_a_reason_may_have_commas_colons_and_number_signs(folder: Path, body: st
     (folder / "decisions.yaml").write_text(f"few:{body}")
     decisions = Decisions(folder / "decisions.yaml")
     decisions.applied(delivered(folder))
-    grade = decisions.graded(plain_grade("few"), NO_LATE_RULE, Attempt(name=""))
+    grade = decisions.graded(plain_grade("few"), NO_LATE_RULE, Submission(people=()), None)
     assert grade.decision == "3 points less: late, ill: see mail #4"
 
 
@@ -196,7 +196,7 @@ def test_a_spreadsheets_table_says_the_same(folder: Path, encoding: str, separat
         (one.people, one.run, [two.name for two in one.attempts]) for one in by_yaml.applied(submissions)
     ]
     for name, points in (("rar", 12.5), ("late", 32), ("few", 37), ("two", 40)):
-        assert by_table.graded(plain_grade(name), NO_LATE_RULE, Attempt(name="")).points == points
+        assert by_table.graded(plain_grade(name), NO_LATE_RULE, Submission(people=()), None).points == points
 
 
 @pytest.mark.parametrize(
@@ -223,7 +223,9 @@ def test_a_person_is_found_however_the_name_is_typed(folder: Path, name: str) ->
     people = [Person(name="P\u00e9rez, Jos\u00e9", key="7"), Person(name="Perez, Josef", key="8")]
     decisions = Decisions(folder / "decisions.yaml")
     decisions.applied([Submission(people=(person,)) for person in people])
-    assert [decisions.graded(plain_grade(key), NO_LATE_RULE, Attempt(name="")).points for key in "78"] == [
+    assert [
+        decisions.graded(plain_grade(key), NO_LATE_RULE, Submission(people=()), None).points for key in "78"
+    ] == [
         3,
         40,
     ]
@@ -257,7 +259,8 @@ def test_two_files_are_read_together_and_nobody_is_decided_twice(folder: Path) -
     both = Decisions(*files)
     both.applied(delivered(folder))
     found = [
-        both.graded(plain_grade(name), NO_LATE_RULE, Attempt(name="")).points for name in ("late", "few")
+        both.graded(plain_grade(name), NO_LATE_RULE, Submission(people=()), None).points
+        for name in ("late", "few")
     ]
     assert found == [5, 3]
     (folder / "decisions.yaml").write_text("LATE: {points: 3}\n")

@@ -55,9 +55,9 @@ def test_a_gradebook_is_read_as_it_was_written(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(
     ("found", "line"),
-    [("a.py", "no Raft (a.py)"), ("", "no Raft"), pytest.param(None, "no Raft (b.py)", id="old")],
+    [("a.py", "no Raft (a.py)"), ("", "no Raft")],
 )
-def test_a_refusal_in_one_line_has_what_was_found(found: str | None, line: str) -> None:
+def test_a_refusal_in_one_line_has_what_was_found(found: str, line: str) -> None:
     refused = "no Raft\n  where      here\n  found      b.py\n             c.py"
     grade = StudentGrade(
         student="A", key="a", points=None, max_points=1, parts=(), tests=(), refused=refused, found=found

@@ -12,7 +12,7 @@ from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask
 from raftkit.commands.grade.output.question_lines import brief_lines
 from raftkit.commands.grade.output.summary import class_lines
 from raftkit.commands.grade.results_folder import lock_results
-from raftkit.model import CHECKS, SCHEDULE
+from raftkit.model import CHECKS, SIMULATOR_VERSION
 from raftkit.runs.batch.record.folder_lock import FolderInUse
 
 CLASS = {"alice": "fine", "bob": "wrong", "carl": "refused"}
@@ -209,7 +209,7 @@ def test_what_an_older_raftkit_judged_is_run_again(folder: Path) -> None:
     """A journal of version 1 has no numbers: its runs count as older; those of today stay."""
     graded(folder, FakePool(ENDS))
     journal = folder / "out/journal.jsonl"
-    today = f',"schedule":{SCHEDULE},"checks":{CHECKS}'
+    today = f',"schedule":{SIMULATOR_VERSION},"checks":{CHECKS}'
     lines = journal.read_text().splitlines(keepends=True)
     is_alices = ['"student":"alice"' in line and '"test":' in line for line in lines]
     assert is_alices.count(True) == 8
@@ -222,7 +222,7 @@ def test_what_an_older_raftkit_judged_is_run_again(folder: Path) -> None:
     book = graded(folder, pool, resume=True)
     assert {student for student, _, _ in pool.made} == {"alice"}
     assert len(pool.made) == 8
-    assert (book.schedule, book.checks) == (SCHEDULE, CHECKS)
+    assert (book.schedule, book.checks) == (SIMULATOR_VERSION, CHECKS)
     again = FakePool(ENDS)
     graded(folder, again, resume=True)
     assert not again.made

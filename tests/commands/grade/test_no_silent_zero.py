@@ -259,12 +259,11 @@ def test_points_by_hand_for_the_only_passed_test_make_no_zero(course):
     assert (course.grade({"a/raft.py": DEAD}, pool=PassesOne), course.points["a"]) == ([], 3)
 
 
-@pytest.mark.parametrize(("schedule", "repeated"), [(6, set()), (7, {"y"})])
-def test_a_new_empty_folder_is_a_new_submission_if_the_runs_see_it(course, schedule, repeated):
-    Path("rubric.yaml").write_text(f"seeds: 1\nschedule: {schedule}\nparts: {{TestReElection2A: 6}}")
+def test_a_new_empty_folder_is_a_new_submission(course):
+    Path("rubric.yaml").write_text("seeds: 1\nparts: {TestReElection2A: 6}")
     course.grade()
     course.grade({"y/logs/": ""})
-    assert {key for key, *_ in course.desk.pool.made} == repeated
+    assert {key for key, *_ in course.desk.pool.made} == {"y"}
 
 
 def test_another_share_with_the_same_name_drops_no_decision(course):

@@ -82,14 +82,14 @@ def unpacked(folder):
 
 
 @pytest.mark.parametrize("form", ["", "zip", "gztar"])
-def test_an_empty_folder_is_kept_and_changes_no_digest(tmp_path, form):
+def test_an_empty_folder_is_kept(tmp_path, form):
     write(tmp_path / "in", {"a/lab/raft.py": "x", "b/lab/raft.py": "x", "c.py": "x"})
     (tmp_path / "in/a/lab/logs/today").mkdir(parents=True)
     if form:
         shutil.make_archive(tmp_path / "in/a", form, tmp_path / "in/a")
         shutil.rmtree(tmp_path / "in/a")
     a, b, c = unpacked(tmp_path)
-    assert ((a.folder / "lab/logs/today").is_dir(), a.digest) == (True, b.digest)
+    assert ((a.folder / "lab/logs/today").is_dir(), a.files_digest) == (True, b.files_digest)
     assert [each.name for each in c.folder.iterdir()] == ["c.py"]
 
 

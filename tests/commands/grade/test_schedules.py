@@ -1,4 +1,7 @@
-"""An update of raftkit changes no run of a grading that has begun, or whose rubric names its schedule."""
+"""Gradings of another simulator version: they take decisions without runs, and are never mixed with today's runs.
+
+The results here are today's with another number. ``tests/end_to_end/stored`` has those of real releases.
+"""
 
 import json
 from pathlib import Path
@@ -8,132 +11,326 @@ from grade_fakes import FakePool, graded, hand_in_texts
 from typer.testing import CliRunner
 
 from raftkit.cli import app
-from raftkit.commands.grade import gradescope_autograder, session
-from raftkit.commands.grade.execution.fingerprint import _test_digests
-from raftkit.commands.grade.rubric.reader import load_rubric
-from raftkit.errors import SuiteError
-from raftkit.model import SCHEDULE
-from raftkit.suite import suites_dir
+from raftkit.commands.grade import GradeError, gradescope_autograder, read_gradebook, session
+from raftkit.commands.grade.rubric import reader
+from raftkit.commands.grade.submissions import unpack
+from raftkit.errors import RaftkitError, SuiteError
+from raftkit.model import CHECKS, SIMULATOR_VERSION
 
-RUBRIC = "seeds: 1\nparts: {own: {suite: own.yaml, points: 10}}\n"
+RUBRIC = "seeds: 2\nparts: {own: {suite: own.yaml, points: 10}}\n"
 SUITE = "part: own\ntests:\n  TestWaits: {title: waits, servers: 3, steps: [{sleep: 1s}]}\n"
-KEPT = "continues with simulator version 3"
+PINNED = f"{RUBRIC}schedule: 8\n"
+EVERYBODY = {"ada", "bob"}
 
 
 class Course(FakePool):
-    """Grades by the command, without real runs. Bob fails."""
+    """Grades by the command, without real runs. Bob fails one of his two runs."""
+
+    def end_of(self, task):
+        text = Path(task.implementation).read_text()
+        if "shares" in text:
+            return "fails" if task.mode.apart else "passes"
+        return "fails" if "wrong" in text and task.seed == 1 else "passes"
 
     def outcome(self, task):
-        if task.test is not None and not (task.is_instrumented or task.is_trial):
-            self.schedules[task.student] = task.mode.schedule
+        if not task.is_instrumented:  # fake failures have no cause, so each session looks for one
+            self.asked.add(task.student)
         return super().outcome(task)
 
-    def grade(self, *options, rubric="", out="out"):
-        """Return the schedule of each student's new run."""
-        self.schedules = {}
-        Path("rubric.yaml").write_text(RUBRIC + rubric)
+    def grade(self, *options, rubric=RUBRIC, out="out"):
+        """Return the students for whom anything was run."""
+        self.asked = set()
+        Path("rubric.yaml").write_text(rubric)
         arguments = ["grade", "submissions", "--rubric", "rubric.yaml", "-o", out, "--trust", *options]
         self.told = " ".join(CliRunner().invoke(app, arguments, catch_exceptions=False).output.split())
-        self.book = json.loads(Path(out, "grades.json").read_text())
-        return self.schedules
+        return {name for name in self.asked if name in ("solution", "cy", *EVERYBODY)}
 
-    def grade_as_release_1_1(self, *options, out="out"):
-        self.grade(*options, rubric="schedule: 3", out=out)
-        file = Path(out, "asked.json")
-        asked = json.loads(file.read_text())
-        del asked["schedule"]
-        file.write_text(json.dumps(asked))
+    def grade_long_ago(self, *options, rubric=RUBRIC, out="out", version=8):
+        """Leave results as of another simulator, other checks and another Python."""
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(reader.Rubric, "require_its_simulator", lambda _: None)
+            self.grade(*options, rubric=rubric, out=out)
+        for file in Path(out).rglob("*.json*"):
+            text = file.read_text()
+            for space in ("", " "):
+                text = text.replace(f'"schedule":{space}{SIMULATOR_VERSION}', f'"schedule":{space}{version}')
+                text = text.replace(f'"checks":{space}{CHECKS}', f'"checks":{space}{CHECKS - 1}')
+                text = text.replace(f'"python":{space}"3.', f'"python":{space}"2.')
+            file.write_text(text)
 
 
 @pytest.fixture
 def course(tmp_path, monkeypatch):
     hand_in_texts(tmp_path, {"ada": "fine", "bob": "wrong"})
     (tmp_path / "own.yaml").write_text(SUITE)
-    pool = Course({("bob", 1): "fails"})
+    pool = Course()
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(session, "open_pool", lambda *_: pool)
     monkeypatch.setattr(gradescope_autograder, "DeadlinePool", lambda *_: pool)
     return pool
 
 
-@pytest.mark.parametrize(("rubric", "schedule"), [("", SCHEDULE), ("schedule: 3", 3)])
-def test_a_new_grading_has_the_rubrics_schedule_or_the_newest(course, rubric, schedule):
-    assert course.grade(rubric=rubric) == {"ada": schedule, "bob": schedule}
-    assert course.book["schedule"] == schedule
-    repeat = course.book["students"][1]["tests"][0]["runs"][0]["repeat"]
-    assert ("--schedule=3" in repeat) == bool(rubric)
-    assert course.grade("--resume", rubric=rubric) == {}
-    assert "schedule" not in course.told
+def points(out="out"):
+    return {grade.key: grade.points for grade in read_gradebook(Path(out)).students}
 
 
-@pytest.mark.parametrize("value", ["0", str(SCHEDULE + 1), "newest", "[3]"])
-def test_a_rubric_with_an_unknown_schedule_is_refused(course, value):
-    with pytest.raises(SuiteError, match=f"from 1 to {SCHEDULE} for `schedule`"):
-        course.grade(rubric=f"schedule: {value}")
+def contents(folder):
+    return {file.relative_to(folder): file.read_bytes() for file in Path(folder).rglob("*") if file.is_file()}
 
 
-def test_a_resumed_grading_keeps_its_schedule_for_late_work_and_the_solution(course):
-    course.grade_as_release_1_1("--share", "1/2")
-    assert course.grade("--resume", rubric="solution: submissions/ada.py") == {"solution": 3, "bob": 3}
-    assert KEPT in course.told
-    assert course.grade("--resume") == {}
-    assert course.book["schedule"] == 3
+def decide(text):
+    Path("decisions.yaml").write_text(text)
 
 
-def test_another_schedule_in_the_rubric_repeats_all_runs(course):
-    """Also on the way back, because the traces of the first runs are gone."""
-    course.grade_as_release_1_1()
-    assert course.grade("--resume", rubric="schedule: 4") == {"ada": 4, "bob": 4}
-    assert "changes the simulator version from 3 to 4" in course.told
-    assert course.grade("--resume", rubric="schedule: 3") == {"ada": 3, "bob": 3}
+def hand_in(files):
+    for name, text in files.items():
+        Path("submissions", name).parent.mkdir(parents=True, exist_ok=True)
+        Path("submissions", name).write_text(text)
 
 
-def test_joined_gradings_get_the_oldest_schedule(course):
-    course.grade_as_release_1_1("--share", "1/2", out="mine")
-    course.grade("--share", "2/2", out="theirs")
-    assert course.grade("--join", "theirs", "--join", "mine") == {"bob": 3}
-    assert KEPT in course.told
-    assert f"1 run made with simulator version {SCHEDULE} must be repeated" in course.told
+# -- The rubric's guard
 
 
-@pytest.mark.parametrize(("schedule", "repeated"), [(3, set()), (4, {"ada", "bob"})])
-def test_slow_places_change_a_suite_only_under_a_schedule_that_has_them(course, schedule, repeated):
-    course.grade(rubric=f"schedule: {schedule}")
-    Path("own.yaml").write_text(f"{SUITE}slow_places: true\n")
-    assert set(course.grade("--join", "out", out="joined")) == repeated
-    assert set(course.grade("--resume")) == repeated
+@pytest.mark.parametrize("rubric", [RUBRIC, f"{RUBRIC}schedule: {SIMULATOR_VERSION}"])
+def test_a_new_grading_has_todays_simulator(course, rubric):
+    assert course.grade(rubric=rubric) == EVERYBODY
+    assert read_gradebook(Path("out")).schedule == SIMULATOR_VERSION
+    assert course.grade("--resume", rubric=rubric) == set()
+    assert "simulator" not in course.told
 
 
-def test_a_grading_with_a_later_schedule_is_refused(course):
-    course.grade()
-    file = Path("out/asked.json")
-    file.write_text(json.dumps(json.loads(file.read_text()) | {"schedule": SCHEDULE + 1}))
-    with pytest.raises(session.GradeError, match="update raftkit"):
+@pytest.mark.parametrize("value", ["0", "newest", "[3]"])
+def test_a_schedule_must_be_a_number(course, value):
+    with pytest.raises(SuiteError, match="expected a simulator version"):
+        course.grade(rubric=f"{RUBRIC}schedule: {value}")
+
+
+@pytest.mark.parametrize(("version", "release"), [(8, "1.6.0"), (SIMULATOR_VERSION + 1, "a newer raftkit")])
+@pytest.mark.parametrize(
+    "command",
+    [
+        "grade submissions --rubric rubric.yaml -o out --trust",
+        "grade submissions --rubric rubric.yaml -o out --trust --dry-run",
+        "grade init-gradescope out --rubric rubric.yaml",
+        "grade autograder submissions/ada.py --rubric rubric.yaml --results out/results.json --trust",
+    ],
+)
+def test_another_schedule_is_refused_before_anything_is_made(course, command, version, release):
+    Path("rubric.yaml").write_text(f"{RUBRIC}schedule: {version}")
+    with pytest.raises(RaftkitError, match=f"(?s){release}.*remove `schedule: {version}`"):
+        CliRunner().invoke(app, command.split(), catch_exceptions=False)
+    assert not Path("out").exists()
+
+
+def test_results_of_a_newer_raftkit_are_refused(course):
+    course.grade_long_ago(version=SIMULATOR_VERSION + 1)
+    with pytest.raises(GradeError, match="update raftkit"):
         course.grade("--resume")
 
 
-def test_the_autograder_has_the_rubrics_schedule(course, tmp_path):
-    course.schedules = {}
-    Path("rubric.yaml").write_text(f"{RUBRIC}schedule: 3")
-    rubric, submission = load_rubric(tmp_path / "rubric.yaml"), tmp_path / "submissions/ada.py"
-    gradescope_autograder.grade_one(
-        rubric, submission, tmp_path / "results.json", tmp_path / "out", isolation="trusted", is_over=bool
+# -- Without runs
+
+
+@pytest.mark.parametrize("rubric", [RUBRIC, f"{PINNED}solution: submissions/ada.py"])
+def test_a_finished_grading_takes_decisions_and_gives_them_back(course, rubric):
+    course.grade_long_ago(rubric=rubric)
+    runs = contents("out/evidence"), Path("out/journal.jsonl").read_text(), Path("out/asked.json").read_text()
+    for decisions, expected in [
+        ("ada: {minus: 1}\nbob: {tests: {TestWaits: 7}}", {"ada": 9, "bob": 7}),
+        ("ada: {group: [bob]}", {"ada": 10, "bob": 10}),
+        ("ada: {points: 2}", {"ada": 2, "bob": 5}),
+        ("bob: {tests: {TestWaits: 7}}", {"ada": 10, "bob": 7}),
+        ("", {"ada": 10, "bob": 5}),
+    ]:
+        decide(decisions)
+        course.grade("--resume", rubric=rubric)
+        assert (course.asked, points()) == (set(), expected)
+    assert "changed for bob: 7 → 5" in course.told
+    assert "changed for ada" not in course.told
+    assert runs == (
+        contents("out/evidence"),
+        Path("out/journal.jsonl").read_text(),
+        Path("out/asked.json").read_text(),
     )
-    assert course.schedules == {"submission": 3}
+    book = read_gradebook(Path("out"))
+    assert (book.schedule, book.checks) == (8, CHECKS - 1)
+    assert book.students[1].tests[0].runs[0].repeat.endswith(" --schedule=8")
 
 
-def test_runs_of_kv_from_release_1_2_still_count():
-    digests = _test_digests(suites_dir() / "kv.yaml", 4)
-    assert digests["TestBasic3A"] == "d5cf72b1cbce80b219dbd1d3a196a73dcb57e7370c24f8ec003a188ccae2e113"
+def test_it_needs_no_isolation(course, monkeypatch):
+    course.grade_long_ago()
+    monkeypatch.setattr(session, "isolation_level", None)
+    arguments = "grade submissions --rubric rubric.yaml -o out --resume"
+    CliRunner().invoke(app, arguments.split(), catch_exceptions=False)
+    assert read_gradebook(Path("out")).isolation == "trusted"
+
+
+def test_a_stored_grade_stays_where_todays_rules_give_another(course):
+    course.grade_long_ago()
+    book = json.loads(Path("out/grades.json").read_text())
+    bob = book["students"][1]
+    bob["points"] = bob["parts"][0]["points"] = bob["tests"][0]["points"] = 6
+    Path("out/grades.json").write_text(json.dumps(book))
+    decide("bob: {minus: 2}")
+    assert (course.grade("--resume"), points()) == (set(), {"ada": 10, "bob": 4})
+
+
+def test_a_test_that_raftkits_suite_has_gained_is_not_missed(course, monkeypatch):
+    rubric = "seeds: 2\nparts: {2A: 30}"
+    find_tests = reader.find_tests
+    with monkeypatch.context() as patch:
+        patch.setattr(reader, "find_tests", lambda *names, **more: find_tests(*names, **more)[:2])
+        course.grade_long_ago(rubric=rubric)
+    decide("bob: {tests: {TestReElection2A: 15}}")
+    assert (course.grade("--resume", rubric=rubric), points()) == (set(), {"ada": 30, "bob": 22.5})
+
+
+def test_other_points_in_the_rubric_need_no_run(course):
+    course.grade_long_ago(rubric=PINNED)
+    assert course.grade("--resume", rubric=RUBRIC.replace("10", "20")) == set()
+    assert points() == {"ada": 20, "bob": 10}
+    assert read_gradebook(Path("out")).students[1].tests[0].runs[0].failure.kind == "NoLeader"
+
+
+def test_the_choice_among_rafts_that_were_all_run_needs_no_run(course):
+    hand_in({"cy/a/raft.py": "wrong", "cy/b/raft.py": "fine"})
+    course.grade_long_ago()
+    for choice, expected in [("b", 10), ("a", 5), ("", None)]:
+        decide(f"cy: {{run: {choice}/raft.py}}" if choice else "")
+        assert (course.grade("--resume"), points()["cy"]) == (set(), expected)
+
+
+def test_the_decision_on_apart_needs_no_run(course):
+    hand_in({"cy.py": "shares"})
+    course.grade_long_ago()
+    for decision, expected in [("cy: {apart: false}", 10), ("cy: {apart: true}", 0), ("", None)]:
+        decide(decision)
+        assert (course.grade("--resume"), points()["cy"]) == (set(), expected)
+
+
+@pytest.mark.parametrize(("is_still_there", "repeated"), [(True, set()), (False, EVERYBODY)])
+def test_junk_that_an_early_release_has_unpacked_makes_no_new_submission(course, is_still_there, repeated):
+    """But a student who has deleted a file has submitted again."""
+    junk = "cy/.ipynb_checkpoints/raft.py"
+    hand_in({"cy/raft.py": "fine", junk: "older"})
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(unpack, "JUNK", frozenset())
+        course.grade_long_ago(version=3)
+    if not is_still_there:
+        Path("submissions", junk).unlink()
+    assert course.grade("--resume") - {"cy"} == repeated
+
+
+def test_a_preview_changes_nothing(course):
+    course.grade_long_ago(rubric=PINNED)
+    before = contents("out")
+    decide("ada: {minus: 1}")
+    assert course.grade("--resume", "--dry-run", rubric=PINNED) == set()
+    assert "no new run is needed" in course.told
+    assert contents("out") == before
+
+
+def test_shares_of_one_version_are_joined_without_runs(course):
+    course.grade_long_ago("--share", "1/2", rubric=PINNED, out="mine")
+    course.grade_long_ago("--share", "2/2", rubric=PINNED, out="theirs")
+    Path("theirs/decisions.yaml").write_text("bob: {minus: 1}")
+    for options in (["--join", "mine", "--join", "theirs"], ["--resume"]):
+        assert (course.grade(*options, rubric=PINNED), points()) == (set(), {"ada": 10, "bob": 4})
+        assert read_gradebook(Path("out")).schedule == 8
+    assert contents("out/evidence/bob") == contents("theirs/evidence/bob")
+
+
+# -- With runs
+
+
+def interrupt():
+    book = json.loads(Path("out/grades.json").read_text())
+    Path("out/grades.json").write_text(json.dumps(book | {"is_complete": False}))
+
+
+NEEDS_RUNS = {
+    "unfinished": (interrupt, RUBRIC, ()),
+    "late work": (lambda: hand_in({"cy.py": "fine"}), RUBRIC, ()),
+    "new work": (lambda: hand_in({"ada.py": "finer"}), RUBRIC, ()),
+    "changed test": (lambda: Path("own.yaml").write_text(SUITE.replace("1s", "2s")), RUBRIC, ()),
+    "more seeds": (tuple, RUBRIC.replace("seeds: 2", "seeds: 3"), ()),
+    "other terms": (tuple, f"{RUBRIC}apart: false\n", ()),
+    "warnings": (tuple, RUBRIC, ("--fail-on-warnings",)),
+}
+
+
+@pytest.mark.parametrize(("change", "rubric", "options"), NEEDS_RUNS.values(), ids=NEEDS_RUNS)
+def test_if_runs_are_needed_all_are_repeated_unless_the_rubric_forbids_it(course, change, rubric, options):
+    course.grade_long_ago()
+    Path("out/decisions.yaml").write_text("bob: {minus: 1}\n")
+    change()
+    before = contents("out")
+    with pytest.raises(GradeError, match=r"(?s)are not enough.*1\.6\.0.*remove `schedule: 8`"):
+        course.grade("--resume", *options, rubric=f"{rubric}schedule: 8")
+    assert (course.asked, contents("out")) == (set(), before)
+
+    assert course.grade("--resume", *options, rubric=rubric) >= EVERYBODY
+    book = read_gradebook(Path("out"))
+    assert (book.schedule, book.students[1].decision) == (SIMULATOR_VERSION, "1 point less")
+    del before[Path(".lock")]
+    assert contents("out/simulator-8") == before
+    assert course.grade("--resume", *options, rubric=rubric) == set()
+
+
+def test_todays_version_in_the_rubric_repeats_all_runs(course):
+    course.grade_long_ago()
+    assert course.grade("--resume", rubric=f"{RUBRIC}schedule: {SIMULATOR_VERSION}") == EVERYBODY
+
+
+def test_a_confirmed_zero_stays_confirmed_although_an_empty_folder_now_changes_the_digest(
+    course, monkeypatch
+):
+    hand_in({"cy/raft.py": "dead"})
+    monkeypatch.setattr(Course, "end_of", lambda _, task: "fails" if task.student == "cy" else "passes")
+    course.grade_long_ago(version=6)
+    (question,) = (each for each in read_gradebook(Path("out")).to_decide if each.topic == "zero")
+    decide(question.choices[0].lines[0])
+    Path("submissions/cy/logs").mkdir()  # that version would not have seen it
+    for rubric, repeated in [(RUBRIC, False), (f"{RUBRIC}schedule: {SIMULATOR_VERSION}", True)]:
+        assert bool(course.grade("--resume", rubric=rubric)) == repeated
+        assert "zero" not in {each.topic for each in read_gradebook(Path("out")).to_decide}
+
+
+def test_no_old_evidence_is_left_among_new_results(course, monkeypatch):
+    course.grade_long_ago()
+    interrupt()
+    monkeypatch.setattr(Course, "end_of", lambda *_: "passes")
+    course.grade("--resume")
+    assert [
+        len(list(Path(folder).glob("evidence/bob/traces/*"))) for folder in ("out", "out/simulator-8")
+    ] == [0, 1]
+
+
+@pytest.mark.parametrize(("version", "repeated"), [(7, EVERYBODY), (SIMULATOR_VERSION, {"ada"})])
+def test_a_join_of_two_versions_takes_only_the_decisions_of_the_older(course, version, repeated):
+    course.grade_long_ago("--share", "1/2", out="mine")
+    if version == SIMULATOR_VERSION:
+        course.grade("--share", "2/2", out="theirs")
+    else:
+        course.grade_long_ago("--share", "2/2", out="theirs", version=version)
+    Path("mine/decisions.yaml").write_text("ada: {minus: 1}")
+    assert course.grade("--join", "mine", "--join", "theirs") == repeated
+    assert (read_gradebook(Path("out")).schedule, points()) == (SIMULATOR_VERSION, {"ada": 9, "bob": 5})
+
+
+@pytest.mark.parametrize("options", [("--join", "old"), ("--join", "old", "--fail-on-warnings")])
+def test_a_join_remembers_that_moodles_dates_did_not_count(course, options):
+    """Otherwise a student whose late days were deducted by hand would lose them again."""
+    course.grade_long_ago(out="old", version=4)
+    asked = json.loads(Path("old/asked.json").read_text())
+    del asked["counts_moodle_dates"], asked["format"]
+    Path("old/asked.json").write_text(json.dumps(asked))
+    course.grade(*options)
+    assert json.loads(Path("out/asked.json").read_text())["counts_moodle_dates"] is False
 
 
 @pytest.mark.parametrize(
-    ("rubric", "is_turned_off"),
-    [
-        ("parts: {storm: 1}", True),
-        ("parts: {storm: 1}\nschedule: 7", False),
-        ("parts: {TestReElection2A: 1}", False),
-    ],
+    ("rubric", "is_turned_off"), [("parts: {storm: 1}", True), ("parts: {TestReElection2A: 1}", False)]
 )
 def test_a_grading_holds_no_calls_and_its_commands_say_so_where_a_test_would(tmp_path, rubric, is_turned_off):
     modes = set()

@@ -45,8 +45,7 @@ def test_they_are_made_when_a_new_rubric_needs_them(tmp_path):
     assert graded(tmp_path, pool_for([TWICE] * 3, most=5), resume=True).students[0].points == 5
 
 
-@pytest.mark.parametrize(("may_skip", "waiting"), [(True, (4, 5, 6, 7, 8)), (False, ())])
-def test_no_run_waits_in_a_grading_that_skips_none(tmp_path, may_skip, waiting):
+def test_the_later_runs_wait_for_the_deciding_ones(tmp_path):
     hand_in_texts(tmp_path, {}, RUBRIC.format("all"))
     (test,) = load_rubric(tmp_path / "rubric.yaml").tests
-    assert counted_runs(test, lambda _: None, may_skip=may_skip).waiting == waiting
+    assert counted_runs(test, lambda _: None).waiting == (4, 5, 6, 7, 8)

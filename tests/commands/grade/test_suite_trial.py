@@ -14,7 +14,6 @@ from raftkit.commands.grade.execution.worker import GradingWorker
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.suite_trial import RAFT_DESIGNS, SERVICE_DESIGNS, SuiteTrials, Trial
 from raftkit.contract import locate
-from raftkit.model import SCHEDULE
 from raftkit.runs.batch.workers.pool import LocalPool
 from raftkit.support.paths import impls_dir
 
@@ -55,7 +54,7 @@ def grade(pool: FakePool):
 @pytest.mark.nightly
 def test_only_the_unfair_test_fails_a_design_and_its_command_shows_that(tmp_path):
     Path("mine.yaml").write_text(SUITE + FAIR)
-    trials = SuiteTrials(load_rubric(tmp_path / "rubric.yaml"), tmp_path, SCHEDULE)
+    trials = SuiteTrials(load_rubric(tmp_path / "rubric.yaml"), tmp_path)
     with closing(LocalPool(1, GradingWorker)) as pool:
         trials.run(pool)
     (test, unfair), *fair = trials.results()

@@ -232,7 +232,7 @@ def test_a_grading_of_an_earlier_release_asks_before_moodles_dates_cost_points()
     download("Moodle", f"{RUBRIC}late: 10%\n")
     grade()
     asked = json.loads((OUT / "asked.json").read_text())
-    del asked["counts_moodle_dates"]
+    del asked["counts_moodle_dates"], asked["format"]
     (OUT / "asked.json").write_text(json.dumps(asked))
     for _ in range(2):
         grade("--resume")
