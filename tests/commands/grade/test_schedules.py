@@ -117,7 +117,7 @@ def test_a_schedule_must_be_a_number(course, value):
 )
 def test_another_schedule_is_refused_before_anything_is_made(course, command, version, release):
     Path("rubric.yaml").write_text(f"{RUBRIC}schedule: {version}")
-    with pytest.raises(RaftkitError, match=f"(?s){release}.*remove `schedule: {version}`"):
+    with pytest.raises(RaftkitError, match=f"(?s){release}.*remove the rubric's `schedule: {version}`"):
         CliRunner().invoke(app, command.split(), catch_exceptions=False)
     assert not Path("out").exists()
 
@@ -211,10 +211,10 @@ def test_the_decision_on_apart_needs_no_run(course):
 @pytest.mark.parametrize(("is_still_there", "repeated"), [(True, set()), (False, EVERYBODY)])
 def test_junk_that_an_early_release_has_unpacked_makes_no_new_submission(course, is_still_there, repeated):
     """But a student who has deleted a file has submitted again."""
-    junk = "cy/.ipynb_checkpoints/raft.py"
-    hand_in({"cy/raft.py": "fine", junk: "older"})
+    junk = "cy/env/pyvenv.cfg"
+    hand_in({"cy/raft.py": "fine", junk: "home = ."})
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(unpack, "JUNK", frozenset())
+        patch.setattr(unpack, "_environments", lambda _: set())
         course.grade_long_ago(version=3)
     if not is_still_there:
         Path("submissions", junk).unlink()
@@ -265,7 +265,7 @@ def test_if_runs_are_needed_all_are_repeated_unless_the_rubric_forbids_it(course
     Path("out/decisions.yaml").write_text("bob: {minus: 1}\n")
     change()
     before = contents("out")
-    with pytest.raises(GradeError, match=r"(?s)are not enough.*1\.6\.0.*remove `schedule: 8`"):
+    with pytest.raises(GradeError, match=r"(?s)are not enough.*1\.6\.0.*remove the rubric's `schedule: 8`"):
         course.grade("--resume", *options, rubric=f"{rubric}schedule: 8")
     assert (course.asked, contents("out")) == (set(), before)
 
