@@ -20,7 +20,7 @@ from raftkit.stored.format_number import is_older
 from raftkit.stored.recipe import upgrade_command
 
 FORMAT = 2
-FIRST_SIMULATOR_WITH_FOLDERS = 7
+_FIRST_SIMULATOR_WITH_FOLDERS = 7
 """Before this simulator version, runs saw no empty folders, so these were no part of a submission."""
 
 _FIRST_VERSIONS = {"schedule": 1, "checks": 1}
@@ -103,7 +103,7 @@ def older_submission_digests(
         choices: The implementations that the digest may name; "" for none. It has always named the one that the staff
             chose. From 1.5.0 to 1.7.0, it also named one that raftkit had not found by its file name.
     """
-    folders = empty_folders if simulator >= FIRST_SIMULATOR_WITH_FOLDERS else ()
+    folders = empty_folders if simulator >= _FIRST_SIMULATOR_WITH_FOLDERS else ()
     digests = []
     for choice in choices:
         rest = "\n".join([choice, *folders])

@@ -13,7 +13,6 @@ from typer.testing import CliRunner
 from raftkit.cli import app
 from raftkit.commands.grade import GradeError, gradescope_autograder, read_gradebook, session
 from raftkit.commands.grade.rubric import reader
-from raftkit.commands.grade.submissions import unpack
 from raftkit.errors import RaftkitError, SuiteError
 from raftkit.model import CHECKS, SIMULATOR_VERSION
 
@@ -146,7 +145,7 @@ def test_a_finished_grading_takes_decisions_and_gives_them_back(course, rubric):
         course.grade("--resume", rubric=rubric)
         assert (course.asked, points()) == (set(), expected)
     assert "changed for bob: 7 → 5" in course.told
-    assert "changed for ada" not in course.told
+    assert course.told.count("changed for") == 1
     assert runs == (
         contents("out/evidence"),
         Path("out/journal.jsonl").read_text(),
@@ -206,19 +205,6 @@ def test_the_decision_on_apart_needs_no_run(course):
     for decision, expected in [("cy: {apart: false}", 10), ("cy: {apart: true}", 0), ("", None)]:
         decide(decision)
         assert (course.grade("--resume"), points()["cy"]) == (set(), expected)
-
-
-@pytest.mark.parametrize(("is_still_there", "repeated"), [(True, set()), (False, EVERYBODY)])
-def test_junk_that_an_early_release_has_unpacked_makes_no_new_submission(course, is_still_there, repeated):
-    """But a student who has deleted a file has submitted again."""
-    junk = "cy/env/pyvenv.cfg"
-    hand_in({"cy/raft.py": "fine", junk: "home = ."})
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(unpack, "_environments", lambda _: set())
-        course.grade_long_ago(version=3)
-    if not is_still_there:
-        Path("submissions", junk).unlink()
-    assert course.grade("--resume") - {"cy"} == repeated
 
 
 def test_a_preview_changes_nothing(course):

@@ -23,7 +23,6 @@ from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.scoring import Grader, refusal
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.runner.repeating.one_version import with_one_version
-from raftkit.stored.grading import FIRST_SIMULATOR_WITH_FOLDERS
 from raftkit.suite import suites_dir
 from raftkit.support.paths import relative_path
 
@@ -172,7 +171,7 @@ class StoredGrader:
         keys = (key for person in one.submission.people for key in record_keys(person))
         grades = [self._grades[key] for key in keys if key in self._grades]
         digests = one.older_digests(self.results.book.schedule)
-        same = [grade for grade in grades if grade.digest in digests or self._has_same_upload(grade, one)]
+        same = [grade for grade in grades if grade.digest in digests]
         if not same:
             return self.find_runs(one, digests)
         stored = min(same, key=lambda grade: grade.tests_by_hand)
@@ -188,14 +187,6 @@ class StoredGrader:
         in_journal = self.find_runs(one, [one.digest])
         run_folder = in_journal.run_folder if in_journal else self.results.folder
         return GradedWork(prepared=one, stored=stored, run_folder=run_folder)
-
-    def _has_same_upload(self, grade: StudentGrade, one: UnpackedSubmission) -> bool:
-        """Early releases unpacked more of the same upload, such as a virtual environment, so their digest differs."""
-        if self.results.book.schedule >= FIRST_SIMULATOR_WITH_FOLDERS or not one.handed_in:
-            return False
-        names = {file.name for file in one.submission.attempt.files}
-        is_same = one.handed_in.items() <= grade.handed_in.items() and grade.handed_in.keys() <= names
-        return is_same and grade.implementation == one.implementation
 
     def find_runs(self, one: UnpackedSubmission, digests: Sequence[str]) -> GradedWork | None:
         """Return a submission under the first of these digests that a journal knows."""
