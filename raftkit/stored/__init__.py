@@ -13,6 +13,9 @@ module             files                                                the form
 ``session``        ``run.json``, and ``untraced.json`` beside it        ``schema_version``
 ``batch``          ``stress.json``, and the journals beside it          ``format``
 ``open_failures``  ``last-failed-*.json``                               ``format``
+``grading``        ``asked.json``, and the journal beside it            ``format``
+                   ``grades.json``                                      ``schema_version``
+``decisions``      ``decided.json``                                     ``format``
 ``suites``         the tests of a suite                                 none, since people write these
 =================  ===================================================  ==========================================
 

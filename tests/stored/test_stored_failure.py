@@ -5,7 +5,6 @@ import msgspec
 from raftkit.model import BareCause, Explanation, Failure
 from raftkit.model.evidence import RaisedException
 from raftkit.stored.failure import read_failure
-from raftkit.support.stored_texts import lacked_module
 
 RAISED = {
     "kind": "KeyError",
@@ -40,11 +39,6 @@ def test_the_texts_of_a_new_failure_are_not_read() -> None:
 
 def test_other_json_is_no_failure() -> None:
     assert [read_failure(each) for each in (None, {}, [1], {"kind": 1})] == [None] * 4
-
-
-def test_an_old_refusal_says_whether_a_module_was_missing() -> None:
-    assert lacked_module("ContractError: raft.py cannot be imported: No module named 'numpy'")
-    assert not lacked_module("ContractError: raft.py does not compile: invalid syntax")
 
 
 def test_both_old_names_of_a_cause_get_todays_name() -> None:
