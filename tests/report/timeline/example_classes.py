@@ -141,7 +141,7 @@ def unjudged() -> StudentGrade:
 def refused() -> StudentGrade:
     nothing = [graded(t.name, t.part, 0.0, t.max_points, (), t.sees) for t in (ELECTION, BONUS)]
     text = "the submission has no implementation\n  looked for  raft.py or a package raft\n  found       essay.docx"
-    return student("Dan", "dan", *nothing, refused=text, implementation="")
+    return student("Dan", "dan", *nothing, refused=text, found="essay.docx", implementation="")
 
 
 def unreadable() -> StudentGrade:
