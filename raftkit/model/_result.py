@@ -99,7 +99,7 @@ class Result:
         events: Lines of its trace, whether it was written or not.
         log_lines: How many of these the servers have logged or printed.
         hidden_log_level: The lowest level of a line that the default level of Python's ``logging`` has hidden.
-        trace_digest: SHA-256 of the trace's bytes, even if no file keeps them; empty if the run has not finished.
+        trace_digest: SHA-256 of the trace without its prose, even without a file; empty if the run has not finished.
         trace_file: Where the trace was left, or empty.
         failure: The evidence, for every verdict but passed.
         warnings: Sentences for the reader that do not change the verdict.

@@ -143,7 +143,6 @@ class Evidence:
         operations: The numbers of the clerks' calls that it is about; the first is impossible, or has not returned.
         threads: Where the threads of a service were, when a call had not returned.
         difference: Where the two values in a tester's complaint differ, if its summary has only their ends.
-        traced_as: The kind and summary with which the trace ends, if they differ: a seed's trace never changes.
         pause_site: In a repeat with a ``LastPause``, the lines of that pause: ``raft.go:31/raft.go:88``.
         crashes: Those that ``crash_at_each_operation`` has made after saves.
         checked_until_ns: For a wrong step in a test of the lab, up to when the rules on fields have read the run.
@@ -173,7 +172,6 @@ class Evidence:
     progress: CallProgress | None = None
     flood: Flood | None = None
     difference: str = ""
-    traced_as: str = ""
     pause_site: str = ""
     crashes: tuple[SaveCrash, ...] = ()
     rule_broken_ns: int | None = None

@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from raftkit.model import Configuration, OptionalParts
+from raftkit.model import Configuration, Failure, OptionalParts, Verdict
 
 
 class Event(msgspec.Struct, frozen=True, tag_field="event", gc=False):
@@ -455,12 +455,21 @@ class RanOn(Event, frozen=True, tag="ran_on"):
     stack: str
 
 
-class TestEnded(Event, frozen=True, tag="test_ended"):
-    """The last event. ``reason`` is ``Kind: summary``, or empty after a pass."""
+class TestEnded(Event, frozen=True, tag="test_ended", omit_defaults=True):
+    """The last event. ``reason`` is ``Kind: summary``, or empty after a pass. ``variant`` tells apart the ways in which
+    that kind of failure can happen; for an exception or a panic, it is the message."""
 
     __test__ = False
     verdict: str
     reason: str
+    variant: str = ""
+
+    @classmethod
+    def of(cls, at_ns: int, verdict: Verdict, failure: Failure | None) -> "TestEnded":
+        """Return the last event of a run that has ended in this way."""
+        if failure is None:
+            return cls(at_ns, verdict.value, "")
+        return cls(at_ns, verdict.value, f"{failure.kind}: {failure.summary}", failure.variant)
 
     @property
     def failure_kind(self) -> str:

@@ -8,18 +8,20 @@ import hashlib
 import re
 from pathlib import Path
 
+from raftkit.trace.prose import lines_without_prose
+
 _PRINT = re.compile(rb'^(\{"event":"logged","at_ns":\d+,"server":-?\d+),.*', re.MULTILINE)
 
 
 class DigestWithoutPrints:
-    """The SHA-256 of a trace, without the topic, the text and the fields of what was logged or printed."""
+    """The digest of a trace, also without the topic, the text and the fields of what was logged or printed."""
 
     def __init__(self) -> None:
         self._hash = hashlib.sha256()
 
     def add(self, lines: bytes) -> None:
         """Take in whole lines of the trace."""
-        self._hash.update(_PRINT.sub(rb"\1", lines))
+        self._hash.update(_PRINT.sub(rb"\1", lines_without_prose(lines)))
 
     def matches(self, trace_file: str) -> bool:
         """Whether a file has the lines so far, apart from the text of prints. One that cannot be read has not."""

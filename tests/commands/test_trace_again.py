@@ -1,6 +1,5 @@
 """``logs``, ``timeline`` and ``export`` open a test that has passed, by repeating its seed."""
 
-import hashlib
 import json
 import os
 import pty
@@ -14,6 +13,7 @@ from packages import needs_go
 from raftkit_command import run_raftkit
 
 from raftkit.support.paths import impls_dir
+from raftkit.trace.prose import digest_of_lines
 
 pytestmark = pytest.mark.slow
 
@@ -40,7 +40,7 @@ def test_a_pass_opens_with_the_trace_that_it_had():
 
     shown = passes("logs", TEST)
     assert ("RequestVote" in shown.stdout, shown.stderr) == (True, "")
-    assert hashlib.sha256((LAST / f"{TEST}-7.jsonl").read_bytes()).hexdigest() == recorded["trace_digest"]
+    assert digest_of_lines((LAST / f"{TEST}-7.jsonl").read_bytes()) == recorded["trace_digest"]
     assert Path(passes("timeline", f"last/{TEST}-7").stdout.strip()).is_file()
     assert json.loads(passes("export", TEST, "--chrome-trace").stdout)["traceEvents"]
     assert [run_raftkit("logs", name).returncode for name in (f"{TEST}-8", "TestRejoin2B", "last")] == [

@@ -1,7 +1,5 @@
 """A wrong value is explained from the write that it lacks or has twice."""
 
-from dataclasses import replace
-
 import pytest
 from msgspec import structs
 from stories import Story
@@ -14,7 +12,6 @@ from raftkit.linearizability import Action, Kind, Operation, Outcome, Register, 
 from raftkit.model import Basis, Blame, Failure, Layer
 from raftkit.model.evidence import Evidence
 from raftkit.report.failure.short_failure import cause_of
-from raftkit.runner.judging.failures import traced_reason
 from raftkit.trace import OperationCalled, OperationReturned, ServerCreated
 from raftkit.trace.run_history import RunHistory
 from raftkit.worlds.inline.recorder._service_data import _quoted_tail
@@ -166,7 +163,7 @@ def test_too_large_snapshots_get_their_sizes_and_the_keys_that_two_groups_hold(i
 @pytest.mark.parametrize(
     ("read", "shown"), [((1, *range(3, 9)), "number 1><the Append with the num"), (range(1, 8), "number 7>,")]
 )
-def test_a_headline_shows_the_place_of_a_lost_append_and_its_trace_keeps_the_end(read, shown):
+def test_a_headline_shows_the_place_of_a_lost_append(read, shown):
     def call(at: int, action: Action, result: str | None = None) -> Operation:
         times = {"called_ns": 2 * at, "returned_ns": 2 * at + 1}
         return Operation(client=0, action=action, outcome=Outcome.OK, result=result, **times)
@@ -175,8 +172,6 @@ def test_a_headline_shows_the_place_of_a_lost_append_and_its_trace_keeps_the_end
     found = check([*history, call(9, Action(Kind.GET, "k"), text(*read))], Register()).counterexample
     failure = history_failure(found)
     assert shown in failure.summary
-    assert f"read k = …{text(*read)[-40:]}," in traced_reason(failure)
-    assert traced_reason(failure) == traced_reason(history_failure(replace(found, wrong_at=None)))
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,6 @@ from history import History, judge
 
 from raftkit.errors import RunFailed
 from raftkit.oracles import OF_MEMBERS, ORACLES, MayAbstain
-from raftkit.runner.judging.failures import traced_reason
 from raftkit.trace import StateRead
 
 SECOND = 1_000_000_000
@@ -63,7 +62,6 @@ def test_a_term_that_was_only_sent_has_not_fallen(told, summary):
     history.add(StateRead(history.now, 1, told, False)).add(StateRead(2 * SECOND, 1, 1, False))
     failure = failure_of("terms_never_go_back", history)
     assert failure.summary == summary
-    assert traced_reason(failure) == "TermWentBack: server 1 went back from term 2 to term 1"
 
 
 @pytest.mark.parametrize("term", [0, 2, 4])
@@ -72,9 +70,6 @@ def test_a_wrong_term_from_start_is_no_wrong_election(term):
     failure = failure_of("elected", history)
     assert failure.kind == "WrongTermReturned"
     assert failure.summary == f"server 0 was elected in term 3, but start() returned term {term}"
-    assert traced_reason(failure) == (
-        f"ElectedWithoutMajority: server 0 leads term {term} without the votes of a majority"
-    )
 
 
 def test_a_leader_that_takes_another_candidates_term_is_not_elected():
@@ -89,7 +84,4 @@ def test_a_commit_of_a_follower_is_not_ascribed_to_the_leader_that_it_becomes():
     assert (
         failure.summary
         == "server 1 has committed index 1 without a majority, before its first message as leader"
-    )
-    assert traced_reason(failure) == (
-        "CommittedWithoutMajority: the leader of term 2 commits index 1 without a majority"
     )

@@ -1,12 +1,12 @@
 """One test, one seed, one result: verdicts, places, limits, traces."""
 
-import hashlib
 import json
 import signal
 
 import pytest
 
 from raftkit.model import SECOND, OracleSet, Verdict
+from raftkit.trace.prose import digest_of_lines
 
 LEADER_WITH = """
     import threading, time
@@ -56,7 +56,7 @@ def test_the_digest_is_that_of_the_trace_file(run, tmp_path):
     """And the trace begins with the seed and ends with the verdict."""
     result = run("- check_one_leader: {save: leader}\n", seed=77)
     data = (tmp_path / "trace.jsonl").read_bytes()
-    assert result.trace_digest == hashlib.sha256(data).hexdigest()
+    assert result.trace_digest == digest_of_lines(data)
     first, *_, last = map(json.loads, data.splitlines())
     assert (first["event"], first["seed"], first["test"]) == ("test_began", 77, "TestMini")
     assert (last["event"], last["verdict"]) == ("test_ended", "passed")

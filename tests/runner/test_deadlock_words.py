@@ -1,6 +1,6 @@
 """Threads are said to wait for each other only if they are known to."""
 
-from raftkit.runner.judging.failures import deadlock, traced_reason
+from raftkit.runner.judging.failures import deadlock
 from raftkit.worlds import StuckThread
 
 TICKER, ASKER = StuckThread(0, "ticker", "a lock", ""), StuckThread(0, "GetState", "a lock", "", asked_ns=5)
@@ -12,10 +12,9 @@ def test_threads_behind_a_lock_of_an_unknown_owner_do_not_wait_for_each_other() 
     assert (failure.observed, failure.advice) == ("waiting threads: 2, among them 'GetState'", "")
 
 
-def test_a_circle_is_told_and_both_end_a_trace_as_they_always_have() -> None:
+def test_a_circle_is_told() -> None:
     circle = deadlock([TICKER, ASKER, TICKER])
     assert circle.observed == "'ticker' waits for 'GetState', 'GetState' waits for 'ticker'"
-    assert traced_reason(circle) == traced_reason(deadlock([TICKER, ASKER])) == f"Deadlock: {circle.summary}"
     assert circle.summary == "threads of server 0 wait for each other forever"
 
 

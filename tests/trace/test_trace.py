@@ -1,6 +1,5 @@
 """The trace: the same events give the same bytes, and everybody reads nothing else."""
 
-import hashlib
 import json
 from pathlib import Path
 from typing import Any
@@ -11,6 +10,7 @@ import pytest
 import raftkit.trace as trace_room
 from raftkit.model import Configuration, OptionalParts
 from raftkit.trace import Applied, Event, Logged, RpcSent, StepBegan, Trace, decode_for_display, shorten
+from raftkit.trace.prose import digest_of_lines
 
 EVENTS = [
     StepBegan(0, "1", 5, "agree"),
@@ -28,13 +28,13 @@ def _write(path: Path | None = None) -> Trace:
 
 
 def test_the_same_events_give_the_same_bytes(tmp_path: Path) -> None:
-    """The digest is the bytes', so that two runs can be compared without keeping either."""
+    """With the digest, two runs can be compared without keeping either."""
     one, two = _write(tmp_path / "one"), _write(tmp_path / "two")
     one.close()
     two.close()
     data = (tmp_path / "one").read_bytes()
     assert data == (tmp_path / "two").read_bytes()
-    assert one.digest == two.digest == _write().digest == hashlib.sha256(data).hexdigest()
+    assert one.digest == two.digest == _write().digest == digest_of_lines(data)
     assert one.lines == len(EVENTS)
 
 

@@ -1,6 +1,5 @@
 """A workload: clients at work on a cluster, and the judgement of what they saw."""
 
-from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -27,7 +26,6 @@ from raftkit.linearizability import (
     headline,
 )
 from raftkit.model import Failure, Verdict
-from raftkit.model.evidence import Evidence
 from raftkit.simulator import random_stream
 
 
@@ -112,12 +110,10 @@ def search_history(operations: list[Operation], model: Model[Any]) -> Counterexa
 
 def history_failure(found: Counterexample, caller: str = "client") -> Failure:
     """Return the failure for a history that is not linearizable."""
-    picture, summary = draw_counterexample(found, caller), headline(found, caller)
-    by_ends = headline(replace(found, wrong_at=None), caller)  # as recorded traces have it
+    picture = draw_counterexample(found, caller)
     return Failure(
         kind="NotLinearizable",
-        summary=summary,
-        evidence=None if by_ends == summary else Evidence(traced_as=f"NotLinearizable: {by_ends}"),
+        summary=headline(found, caller),
         expected=f"an order of the operations on {found.key} that explains all answers, and in which each operation "
         "takes effect between its call and its answer",
         observed="there is no such order",

@@ -177,7 +177,6 @@ class _SaveWatcher:
             )
         )
         if points.only_sites is None or site in points.only_sites:
-            # With the line of the save in this text, each edit would change the trace.
             self._bite(f"S{server} crashes just after a save")
             points.crashes.append(SaveCrash(server, cluster.now_ns, site, gets_old_request))
             cluster.crash(server)

@@ -1,9 +1,8 @@
 """Reads two traces at once, up to the first event that differs. Memory does not grow with their length.
 
-Four things are no difference. What was chosen for a run (its seed, say) is kept apart from what
-happened. The line of a step changes when a comment is added to a suite. A newer raftkit may use other
-words for the same step, fault, warning or failure. And lines that were logged or printed are passed
-over as long as nothing else differs: a difference in them alone is reported last.
+Three things are no difference. What was chosen for a run (its seed, say) is kept apart from what
+happened. What is only for people does not count, as in a digest: see ``raftkit/trace/prose.py``. And lines that were
+logged or printed are passed over as long as nothing else differs: a difference in them alone is reported last.
 """
 
 from collections import deque
@@ -14,26 +13,9 @@ from itertools import islice
 from pathlib import Path
 from typing import Any
 
-import msgspec
-
 from raftkit.report.trace_diff.describe import TraceContext
-from raftkit.trace import (
-    Event,
-    FaultBegan,
-    FaultBit,
-    Logged,
-    Raised,
-    RanOn,
-    RpcReplied,
-    RpcSent,
-    StepBegan,
-    TestBegan,
-    TestEnded,
-    TraceReader,
-    Warned,
-    name_of,
-    open_lines,
-)
+from raftkit.trace import Event, Logged, TestBegan, TraceReader, name_of, open_lines
+from raftkit.trace.prose import without_prose
 
 COMMON_SHOWN = 6
 """Events before the parting."""
@@ -133,6 +115,10 @@ class _Comparison:
             self._knowledge.note(event)
 
     def _is_alike(self, first: Event | None, second: Event | None) -> bool:
+        if first is None or second is None:
+            return False
+        if without_prose(first) == without_prose(second):
+            return True
         match first, second:
             case TestBegan(), TestBegan():
                 self._chosen |= {
@@ -141,7 +127,7 @@ class _Comparison:
                     if getattr(first, name) != getattr(second, name)
                 }
                 return True
-        return type(first) is type(second) and _without_words(first) == _without_words(second)
+        return False
 
     def _pass_over_logs(self) -> bool:
         """Go past a log line that only one of them has; say whether there was one."""
@@ -163,36 +149,3 @@ class _Comparison:
             number=self._number,
             knowledge=deepcopy(self._knowledge),
         )
-
-
-def _without_words(event: Event | None) -> Event | None:
-    """An event without the texts that raftkit words itself, and without the lines of the suite.
-
-    A message shows a field under its usual name where raftkit understands what the implementation calls it. A newer
-    raftkit may understand more.
-    """
-    match event:
-        case StepBegan() | FaultBegan():
-            return msgspec.structs.replace(event, line=0, text="")
-        case FaultBit() | Warned():
-            return msgspec.structs.replace(event, text="")
-        case Raised(kind="OutsideWorld"):
-            return msgspec.structs.replace(event, summary="")
-        case RanOn():
-            return msgspec.structs.replace(event, waits_for="")
-        case TestEnded() if event.verdict != "crashed" or event.failure_kind == "OutsideWorld":
-            # Any other crash has the implementation's words.
-            return msgspec.structs.replace(event, reason=event.failure_kind)
-        case RpcSent(args=fields):
-            return msgspec.structs.replace(event, args=_without_names(fields))
-        case RpcReplied(reply=fields):
-            return msgspec.structs.replace(event, reply=_without_names(fields))
-    return event
-
-
-def _without_names(value: Any) -> Any:
-    if isinstance(value, dict):
-        return [_without_names(each) for each in value.values()]
-    if isinstance(value, list):
-        return [_without_names(each) for each in value]
-    return value

@@ -80,7 +80,7 @@ class GoTestOutput:
     Attributes:
         title: How the lab's tester calls the test; may be empty.
         complaint: Why it failed, as t.Fatal said it first; may be empty. Two long values are cut where they differ.
-        complaint_with_ends: The same with the ends of all values, as traces and groups of failures have it.
+        complaint_with_ends: The same with the ends of all values, by which failures are grouped.
         place: File and line of that complaint.
         difference: Where its two values differ, if they are too long to be shown whole.
         lines: The last lines that the test printed itself, before any dump.

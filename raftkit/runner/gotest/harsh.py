@@ -14,7 +14,6 @@ from pathlib import Path
 from raftkit.course.complaints import is_wrong_at_any_pace
 from raftkit.course.go.course_files import is_course_file
 from raftkit.model import Failure, Verdict
-from raftkit.model.evidence import Evidence
 from raftkit.model.harshness import Harshness
 from raftkit.model.slow_places import INCONCLUSIVE
 from raftkit.runner.gotest.go_test_output import GoTestOutput
@@ -30,20 +29,12 @@ _BY_RUNTIME = re.compile(
 """Any other panic is the lab's own."""
 _WAITS = re.compile(r"(?P<state>(?!sleep|runnable|running)[^,]*)")
 _WAITS_LONG = re.compile(r"(?P<state>[^,]*), \d+ minutes")
-_WORDS_IN_TRACES = {Harshness.SLOW_PLACES: "slow places", Harshness.HELD_CALLS: "held calls"}
-"""A seed's trace never changes, so it keeps these earlier names."""
 
 
 def excused(failure: Failure, cause: Harshness) -> Ending:
     """Return the ending of a run whose failure may be due to its harsh condition alone."""
-    excuse = f"can cause this in a correct lab: {failure.summary}"
-    traced_as = f"{INCONCLUSIVE}: {_WORDS_IN_TRACES.get(cause, cause.words)} {excuse}"
-    inconclusive = Failure(
-        kind=INCONCLUSIVE,
-        summary=f"{cause.words} {excuse}",
-        variant=failure.summary,
-        evidence=Evidence(traced_as=traced_as),
-    )
+    summary = f"{cause.words} can cause this in a correct lab: {failure.summary}"
+    inconclusive = Failure(kind=INCONCLUSIVE, summary=summary, variant=failure.summary)
     return Ending(Verdict.NOT_APPLICABLE, inconclusive)
 
 

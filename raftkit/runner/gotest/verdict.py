@@ -107,16 +107,14 @@ def judge(
 
 def _complained(test: str, ended: ProcessResult, output: GoTestOutput) -> Ending:
     complaint = output.complaint or (_WRONG_OUTPUT if test.startswith("Example") else _NO_COMPLAINT)
-    with_ends, place = output.complaint_with_ends or complaint, output.place and f" ({output.place})"
-    traced_as = "" if with_ends == complaint else f"TestFailed: {with_ends}{place}"
-    evidence = Evidence(difference=output.difference, traced_as=traced_as)
+    place = output.place and f" ({output.place})"
     failure = Failure(
         kind="TestFailed",
         summary=complaint + place,
-        variant=with_ends,
+        variant=output.complaint_with_ends or complaint,
         details=output.lines,
         observed=_spinning(ended),
-        evidence=evidence if output.difference else _final_flood(ended),
+        evidence=Evidence(difference=output.difference) if output.difference else _final_flood(ended),
     )
     return Ending(Verdict.FAILED, failure, output.place, complaint)
 

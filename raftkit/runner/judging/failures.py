@@ -24,9 +24,6 @@ _OF_ONE_GOROUTINE = re.compile(r"\([^()\n]*0x[^()\n]*\)$| in goroutine \d+$", re
 """What differs in Go's stacks of one place: arguments, as in ``ticker(0xc0000e0)``, and the creator's number."""
 MOST_NAMED = 3
 """Threads that are named in a sentence."""
-NO_CIRCLE = "no circle"
-_IN_A_CIRCLE = "threads of server {} wait for each other forever"
-_NOT_RELEASED = "threads of server {} wait forever for a lock that is not released"
 
 
 _ABOUT_A_POINT = (
@@ -199,10 +196,11 @@ def deadlock(chain: Sequence[StuckThread]) -> Failure:
     asked = ", ".join(
         list(dict.fromkeys(repr(each.name) for each in chain if each.asked_ns >= 0))[:MOST_NAMED]
     )
+    how = "wait for each other forever" if is_circle else "wait forever for a lock that is not released"
     failure = Failure(
         kind="Deadlock",
-        summary=(_IN_A_CIRCLE if is_circle else _NOT_RELEASED).format(first.server),
-        variant="" if is_circle else NO_CIRCLE,
+        summary=f"threads of server {first.server} {how}",
+        variant="" if is_circle else "no circle",
         expected="a thread releases each lock that it takes, and holds no lock while it waits for another lock",
         observed=waits
         if is_circle
@@ -210,14 +208,6 @@ def deadlock(chain: Sequence[StuckThread]) -> Failure:
         servers=(first.server,),
     )
     return with_threads(failure, dict.fromkeys(chain))
-
-
-def traced_reason(failure: Failure) -> str:
-    """Return the reason with which a trace ends. A seed's trace never changes, so it keeps an earlier wording."""
-    if failure.any_evidence.traced_as:
-        return failure.any_evidence.traced_as
-    is_reworded = (failure.kind, failure.variant) == ("Deadlock", NO_CIRCLE)
-    return f"{failure.kind}: {_IN_A_CIRCLE.format(failure.servers[0]) if is_reworded else failure.summary}"
 
 
 def deadlock_with_service(chain: Sequence[StuckThread]) -> Failure:

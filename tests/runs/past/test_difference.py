@@ -251,11 +251,6 @@ def test_the_line_of_a_step_is_no_difference(write) -> None:
         (Warned(5, "too many"), Warned(5, "too often"), Warned(6, "too many")),
         (Raised(5, 1, "OutsideWorld", "S1 wants a file"), Raised(5, 1, "OutsideWorld", "S1 asks for a file"), Raised(5, 1, "ValueError", "S1 wants a file")),
         (RanOn(5, 1, "ticker", "nothing", "a.py:1"), RanOn(5, 1, "ticker", "no one", "a.py:1"), RanOn(5, 1, "sender", "nothing", "a.py:1")),
-        (
-            RpcReplied(5, 1, 1, 2, "vote", 9, {"term": 4, "ok": True}),
-            RpcReplied(5, 1, 1, 2, "vote", 9, {"term": 4, "vote_granted": True}),
-            RpcReplied(5, 1, 1, 2, "vote", 9, {"term": 4, "vote_granted": False}),
-        ),
         (TestEnded(5, "failed", "VotedTwice: S1 did"), TestEnded(5, "failed", "VotedTwice: by S1"), TestEnded(5, "failed", "NoLeader: S1 did")),
         (TestEnded(5, "timed_out", "TestLimitExceeded: 120 s"), TestEnded(5, "timed_out", "TestLimitExceeded: after 120 s"), TestEnded(5, "timed_out", "CpuLimit: 120 s")),
         (TestEnded(5, "crashed", "OutsideWorld: S1 wants it"), TestEnded(5, "crashed", "OutsideWorld: S1 asks"), TestEnded(5, "crashed", "ValueError: S1 wants it")),
@@ -263,14 +258,14 @@ def test_the_line_of_a_step_is_no_difference(write) -> None:
     ids=lambda event: type(event).__name__,
 )  # fmt: skip
 def test_other_words_for_the_same_are_no_difference(write, before: Event, now: Event, other: Event) -> None:
-    """A newer raftkit may say the same in another way, and old failures are still repeated."""
+    """A newer raftkit may say the same in another way."""
     assert compare(write(before), write(now)) is None
     assert compare(write(before), write(other)) is not None
 
 
 def test_an_exception_with_another_text_is_a_difference(write) -> None:
     """Its words are the implementation's own."""
-    ends = [TestEnded(5, "crashed", f"ValueError: {number}") for number in (1, 2)]
+    ends = [TestEnded(5, "crashed", f"ValueError: {number}", str(number)) for number in (1, 2)]
     assert compare(write(ends[0]), write(ends[1])) is not None
 
 

@@ -1,6 +1,5 @@
 """How a Dask worker sends outcomes: as bytes, which the client checks before it uses them."""
 
-import hashlib
 import re
 import zlib
 from collections.abc import Iterator, Sequence
@@ -17,6 +16,7 @@ from raftkit.runs.batch.dask.worker_folder import WorkerFolder
 from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.workers.task import OutcomeNotes, RunTask, TaskOutcome, TaskT
 from raftkit.support.paths import FOLDERS_FILE, OUTPUT_FILE, TRACE_FILE, states_file
+from raftkit.trace.prose import digest_of_lines
 
 MOST_TRACE_BYTES = 256 << 20
 """A longer trace is not sent."""
@@ -61,7 +61,7 @@ def encode_outcome(
     files |= {name: folder.client_json(files[name]) for name in (TRACE_FILE, OUTPUT_FILE) if name in files}
     result = outcome.result
     if result and result.trace_digest and TRACE_FILE in files:
-        result = replace(result, trace_digest=hashlib.sha256(files[TRACE_FILE]).hexdigest())
+        result = replace(result, trace_digest=digest_of_lines(files[TRACE_FILE]))
     notes = outcome.notes()
     notes |= {name: folder.client_text(text) for name, text in notes.items() if type(text) is str}
     return EncodedOutcome(
@@ -106,7 +106,7 @@ def _receive_run(task: RunTask, encoded: bytes, packed: dict[str, bytes]) -> Res
     if not all(map(_RUN_FILE.fullmatch, packed)):
         raise ClusterError("a worker sent a file that does not belong to a run")
     files = {name: _unpacked(data) for name, data in packed.items()}
-    if TRACE_FILE in files and result.trace_digest not in ("", hashlib.sha256(files[TRACE_FILE]).hexdigest()):
+    if TRACE_FILE in files and result.trace_digest not in ("", digest_of_lines(files[TRACE_FILE])):
         raise ClusterError(
             f"the trace of {result.id} with seed {task.seed} does not have the checksum that its worker reported"
         )
