@@ -16,7 +16,6 @@ from raftkit.runner.gotest.rule_checker import RuleChecker
 from raftkit.runner.gotest.rule_findings import RuleCheck
 from raftkit.runner.gotest.single_run import GoTestRun
 from raftkit.runner.gotest.verdict import Ending
-from raftkit.runner.judging.failures import traced_reason
 from raftkit.runner.purpose import ForVariation, ForVerdict
 
 LATE = Ending(Verdict.FAILED, Failure(kind="TestFailed", summary="one(1) failed to reach agreement"))
@@ -206,10 +205,6 @@ def test_which_waits_are_a_deadlock(tmp_path, state, frames, is_bug):
     assert proves(tmp_path, "TestLimitExceeded", "", state, frames) is is_bug
 
 
-def test_the_trace_of_an_excused_run_keeps_its_recorded_wording():
+def test_an_excused_run_names_its_condition():
     ending = excused(Failure(kind="TestFailed", summary="no leader"), Harshness.SLOW_PLACES)
-    assert ending.failure.summary.startswith("injected pauses")
-    assert (
-        traced_reason(ending.failure)
-        == "Inconclusive: slow places can cause this in a correct lab: no leader"
-    )
+    assert ending.failure.summary == "injected pauses can cause this in a correct lab: no leader"
