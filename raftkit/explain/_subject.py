@@ -7,7 +7,7 @@ from raftkit.explain.from_trace.votes import first_claims
 from raftkit.explain.moments._standstill import ACTIONS
 from raftkit.model import US, Failure
 from raftkit.model.failure_kinds import Trait, has_trait
-from raftkit.trace import Event, Persisted, ServerCrashed, TestEnded
+from raftkit.trace import Event, Persisted, ServerCrashed, TestEnded, Warned
 from raftkit.trace.run_history import RunHistory
 
 
@@ -75,7 +75,8 @@ def _noticed_at(failure: Failure, history: RunHistory) -> Event | None:
     events = history.events
     fires_at_event = has_trait(failure.kind, Trait.AT_EVENT | Trait.OWN_STEP)
     if fires_at_event and len(events) > 1 and type(events[-1]) is TestEnded:
-        return events[-2]
+        # Another oracle may have warned of the same event.
+        return next((event for event in reversed(events[:-1]) if type(event) is not Warned), None)
     return events[-1] if events else None
 
 

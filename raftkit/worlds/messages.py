@@ -548,8 +548,7 @@ MOST_WAITING_LINES = 10_000
 class LockHeld(_Message, frozen=True, tag="LockHeld", gc=False):
     """A thread has held a lock over a call, for which another thread has waited for ``waited_ns`` meanwhile.
 
-    ``lock`` says what it is and where it was taken, ``over`` what the holder waited for. ``is_traced`` is False for Go:
-    its seeds were recorded before raftkit looked for this, and must repeat.
+    ``lock`` says what it is and where it was taken, ``over`` what the holder waited for.
     """
 
     server: int
@@ -561,7 +560,6 @@ class LockHeld(_Message, frozen=True, tag="LockHeld", gc=False):
     waited_ns: int
     holder_stack: str
     waiter_stack: str
-    is_traced: bool = True
 
 
 class HeldAtPlace(_Message, frozen=True, tag="HeldAtPlace", gc=False):
@@ -771,9 +769,8 @@ class AfterKillState(msgspec.Struct, frozen=True, gc=False):
     """What is left of a server after its end: threads that run on, and how many log entries it can still reach.
 
     ``entries`` is -1 if no object looks like a log entry, or if entries were not counted. ``hidden`` more lie before
-    the start of the Go slice in the field ``hidden_by``. ``is_traced`` is as in LockHeld; without it, entries that
-    are kept are only a remark. ``stuck_start`` is a call of ``start`` after the kill that still waits for a lock, and
-    ``start_raised`` the panic or exception of such a call.
+    the start of the Go slice in the field ``hidden_by``. ``stuck_start`` is a call of ``start`` after the kill that
+    still waits for a lock, and ``start_raised`` the panic or exception of such a call.
     """
 
     server: int
@@ -781,7 +778,6 @@ class AfterKillState(msgspec.Struct, frozen=True, gc=False):
     entries: int
     hidden: int = 0
     hidden_by: str = ""
-    is_traced: bool = True
     stuck_start: StuckThread | None = None
     start_raised: str = ""
 

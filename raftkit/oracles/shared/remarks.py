@@ -9,16 +9,12 @@ from raftkit.trace import Event
 class Remarks:
     """What an oracle says about habits that the lab's own tests let pass: the first time of each habit.
 
-    Args:
-        is_traced: Whether the trace says so, too. It does not where older traces of this schedule have to repeat.
-
     Attributes:
         made: The remarks, by habit.
         listener: Called at once for each remark; what it raises ends the run.
     """
 
-    def __init__(self, *, is_traced: bool = True) -> None:
-        self.is_traced = is_traced
+    def __init__(self) -> None:
         self.made: dict[str, Remark] = {}
         self.listener: Callable[[Remark], None] = lambda _: None
 

@@ -47,4 +47,5 @@ def _failure_after_kill(run: SimulatedRun) -> Failure | None:
         servers = [structs.replace(server, threads=[]) for server in servers]
     for remark in raising_starts(servers, now_ns):
         run.oracle_runner.step_remarks.add(remark)
-    return stuck_start(servers) or run.oracle_runner.find_fault(servers, now_ns)
+    is_go = run.request.location.is_go
+    return stuck_start(servers) or run.oracle_runner.find_fault(servers, now_ns, is_go=is_go)

@@ -2,6 +2,7 @@
 
 import json
 import re
+import shutil
 from dataclasses import replace
 from pathlib import Path
 
@@ -80,10 +81,7 @@ def trace_events(folder: Path) -> list[dict]:
 
 
 @pytest.mark.parametrize("apart", [False, True])
-def test_three_habits_are_named_and_leave_the_trace_alone(
-    apart: bool, run: Run, careless: Path, tmp_path: Path
-) -> None:
-    """Seeds that were recorded before raftkit looked for these must repeat."""
+def test_three_habits_are_named_and_traced(apart: bool, run: Run, careless: Path, tmp_path: Path) -> None:
     result = run(careless, "TestSnapshotInstall2D", seed=2, mode=replace(USUAL_MODE, apart=apart))
     assert result.verdict is Verdict.PASSED, result.failure
     locks = [text for text in result.warnings if "holds a lock" in text]
@@ -98,7 +96,27 @@ def test_three_habits_are_named_and_leave_the_trace_alone(
     assert running.startswith("goroutine ticker still runs after Kill(), in raft.go in ticker:")
     (remark,) = result.remarks
     assert (remark.kind, remark.summary.rpartition(" ")[2]) == ("EntriesKept", "Entries")
-    assert not {"lock_over_call", "ran_on", "warned"} & {each["event"] for each in trace_events(tmp_path)}
+    assert {"lock_over_call", "ran_on", "warned"} <= {each["event"] for each in trace_events(tmp_path)}
+
+
+@pytest.mark.sandbox
+def test_isolation_changes_no_event_of_a_habit(run: Run, careless: Path, tmp_path: Path) -> None:
+    run(careless, "TestSnapshotInstall2D", seed=2)
+    plain = trace_events(tmp_path)
+    run(careless, "TestSnapshotInstall2D", seed=2, mode=replace(USUAL_MODE, isolate=True))
+    assert trace_events(tmp_path) == plain
+
+
+def test_a_print_changes_no_event_of_a_habit(run: Run, careless: Path, tmp_path: Path) -> None:
+    run(careless, "TestSnapshotInstall2D", seed=2)
+    plain = trace_events(tmp_path)
+    lab = shutil.copytree(careless, tmp_path / "printing")
+    source = lab / "src" / "raft" / REPLICATION
+    unlock = "rf.calls[peer].Unlock()\n"
+    text = source.read_text().replace(unlock, f'fmt.Println("back"); {unlock}')
+    source.write_text(text.replace("package raft", 'package raft; import "fmt"'))
+    assert run(lab, "TestSnapshotInstall2D", seed=2).log_lines
+    assert [event for event in trace_events(tmp_path) if event["event"] != "logged"] == plain
 
 
 @pytest.mark.nightly

@@ -69,6 +69,6 @@ export function momentsOf(model, result) {
 function failingEvent(model, result) {
   const at = result.failure?.where?.at_ns ?? model.end;
   let event = Math.max(lowerBound(model.at, at + 1) - 1, 0);
-  if (event > 0 && model.kinds.list[model.kind[event]] === "test_ended") event -= 1;
+  while (event > 0 && ["test_ended", "warned"].includes(model.kinds.list[model.kind[event]])) event -= 1;
   return event;
 }

@@ -52,10 +52,10 @@ func (w *world) bury(countsEntries bool) list {
 			}
 		}
 		hidden, holder := held[i].hidden()
-		remains.table(8)
+		remains.table(7)
 		remains.fields([]field{
 			{"server", s.number}, {"threads", threads}, {"entries", held[i].entries},
-			{"hidden", hidden}, {"hidden_by", clip(holder)}, {"is_traced", false},
+			{"hidden", hidden}, {"hidden_by", clip(holder)},
 			{"stuck_start", s.stuckStart()}, {"start_raised", clip(s.startPanic)},
 		})
 	}

@@ -101,8 +101,7 @@ func (s *server) reportLock(taken, waits runtime.Frame, over string, waited int6
 	s.world.found.values.message("LockHeld", append(s.from(),
 		field{"lock", "a lock, taken at " + placeOf(taken)}, field{"over", clip(over)}, field{"waited_ns", waited},
 		field{"holder", goroutineName(taken.Function)}, field{"holder_stack", placeIn(calls)},
-		field{"waiter", goroutineName(waits.Function)}, field{"waiter_stack", placeIn(waits)},
-		field{"is_traced", false})...)
+		field{"waiter", goroutineName(waits.Function)}, field{"waiter_stack", placeIn(waits)})...)
 }
 
 // ownFrame returns the innermost frame of the lab's code, and whether it calls RLock.

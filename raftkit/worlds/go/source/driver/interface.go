@@ -5,7 +5,7 @@ package driver
 // The driver imports nothing of the lab, and its text is the same for all labs. So Go compiles it only once.
 //
 // It must do nothing before Init: no function init, and no variable that is computed. Go would run these before the lab's
-// own, each new map draws one of the run's random numbers, and so every recorded seed would get another run.
+// own, and each new map would take one of the run's random numbers.
 
 import (
 	"fmt"
