@@ -7,11 +7,7 @@ from typing import Any
 import msgspec
 
 from raftkit.trace.entry_cache import EntryCache
-from raftkit.trace.messages import MessageKind, key_of
-
-Place = tuple[Any, ...]
-"""The way to a value inside a message: keys of records and positions in lists, from the outside in. The empty one is
-the message itself: some answer with nothing but a flag."""
+from raftkit.trace.messages import MessageKind, Place, key_of
 
 
 class EnumResult(msgspec.Struct, frozen=True):

@@ -4,8 +4,8 @@ from collections.abc import Callable, Collection, Sequence
 from types import NoneType
 from typing import Any, Generic, TypeVar
 
-from raftkit.trace.layouts import EnumResult, Layout, Place, parts_of, shape_of, value_at
-from raftkit.trace.messages import key_of
+from raftkit.trace.layouts import EnumResult, Layout, parts_of, shape_of, value_at
+from raftkit.trace.messages import Place, key_of
 
 DEEPEST = 3
 WIDEST = 40

@@ -1,6 +1,7 @@
 """Long names and wrapped entries are read, and what stays unread gets a declaration that works when pasted."""
 
 import re
+from pathlib import Path
 
 import pytest
 import renamed
@@ -8,13 +9,13 @@ from renamed import Shape
 from styles import Style, write
 
 from raftkit.cluster.network import NameTranslator
-from raftkit.model import SCHEDULE, Limits, RunMode, Verdict
+from raftkit.model import Limits, Verdict
 from raftkit.oracles.shared.name_hints import likely_inner_command, likely_keys
 from raftkit.report.checks.unchecked import UncheckedSummary
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.suite import suites_dir
-from raftkit.trace.messages import REQUEST_FIELDS, MessageKind
+from raftkit.trace.messages import REQUEST_FIELDS, MessageKind, kind_of
 
 APPEND = REQUEST_FIELDS[MessageKind.APPEND_ENTRIES]
 
@@ -29,9 +30,8 @@ APPEND = REQUEST_FIELDS[MessageKind.APPEND_ENTRIES]
         ("InstallSnapshot", {"LastIncludeIndex": 9}, {"last_included_index": 9}),
     ],
 )
-def test_a_long_name_is_read_but_not_in_a_recorded_run(method, args, read):
-    assert NameTranslator(schedule=SCHEDULE).request(method, args) == (method, read)
-    assert NameTranslator(schedule=8).request(method, args) == (method, args)
+def test_a_long_name_is_read(method, args, read):
+    assert NameTranslator().request(method, args) == (method, read)
 
 
 @pytest.mark.parametrize(
@@ -45,34 +45,34 @@ def test_a_long_name_is_read_but_not_in_a_recorded_run(method, args, read):
     ],
 )
 def test_a_doubtful_name_is_left_alone(args):
-    assert NameTranslator(schedule=SCHEDULE).request("AppendEntries", args) == ("AppendEntries", args)
+    assert NameTranslator().request("AppendEntries", args) == ("AppendEntries", args)
 
 
 @pytest.mark.parametrize(("other", "is_read"), [({"Hint": 3}, True), ({"LogMatched": False}, False)])
 def test_a_long_name_counts_only_for_the_sole_flag_of_a_reply(other, is_read):
-    reply = NameTranslator(schedule=SCHEDULE).reply("AppendEntries", {"Term": 1, "IsSuccess": True} | other)
+    reply = NameTranslator().reply("AppendEntries", {"Term": 1, "IsSuccess": True} | other)
     assert ("success" in reply) == is_read
 
 
 @pytest.mark.parametrize(("key", "is_renamed"), [("CurrTerm", True), ("Term", False)])
 def test_the_translator_knows_whether_it_has_renamed_a_term(key, is_renamed):
-    names = NameTranslator(schedule=SCHEDULE)
+    names = NameTranslator()
     names.request("RequestVote", {key: 1, "LastEntryIndex": 0})
     assert names.renames_terms == is_renamed
 
 
 @pytest.mark.parametrize(
-    ("method", "title"),
+    ("method", "kind"),
     [
-        ("Raft.AppendEntriesHandler", "append_entries"),
-        ("HandleVoteRequest", "request_vote"),
-        ("AppendEntriesReply", "AppendEntriesReply"),
-        ("PreVoteRequest", "PreVoteRequest"),
-        ("KVServer.AppendLog", "KVServer.AppendLog"),
+        ("Raft.AppendEntriesHandler", MessageKind.APPEND_ENTRIES),
+        ("HandleVoteRequest", MessageKind.REQUEST_VOTE),
+        ("AppendEntriesReply", None),
+        ("PreVoteRequest", None),
+        ("KVServer.AppendLog", None),
     ],
 )
-def test_long_names_of_methods(method, title):
-    assert NameTranslator(schedule=SCHEDULE).title(method, {}) == title
+def test_long_names_of_methods(method, kind):
+    assert kind_of(method) is kind
 
 
 @pytest.mark.parametrize(
@@ -111,12 +111,10 @@ def test_a_command_inside_a_record_can_be_declared():
     assert args["Entries"][0]["command"] == 101
 
 
-def run(file, schedule):
-    suite, mode = str(suites_dir() / "2B.yaml"), RunMode(schedule=schedule)
-    request = RunRequest(
-        suite=suite, test="TestRejoin2B", implementation=str(file), seed=1, limits=Limits(), mode=mode
-    )
-    return run_and_explain(request)
+def run(file, *, learns=True):
+    suite = str(suites_dir() / "2B.yaml")
+    request = RunRequest(suite=suite, test="TestRejoin2B", implementation=str(file), seed=1, limits=Limits())
+    return run_and_explain(request.under(has_no_lessons=not learns))
 
 
 @pytest.mark.slow
@@ -124,17 +122,16 @@ def run(file, schedule):
     "shape",
     [
         pytest.param(Style(nesting="wrapped entries").shape, id="wrapped-entries"),
-        pytest.param(Style(nesting="header").shape, id="header"),
         pytest.param(Shape(methods={}, entry={"epoch": "term", "command": "command"}), id="own-names"),
     ],
 )
 def test_the_advised_line_works_when_pasted(tmp_path, shape):
-    """Schedule 1 learns nothing, as when a bug ends the run that learns names."""
+    """Nothing is learned here, as when a bug ends the run that learns names."""
     file = renamed.write(tmp_path, shape)
-    lines = UncheckedSummary([run(file, schedule=1).not_judged]).lines()
+    lines = UncheckedSummary([run(file, learns=False).not_judged]).lines()
     (declaration,) = [found[0] for line in lines if (found := re.search("rpc_names = .*", line))]
     file.write_text(file.read_text() + f"\nRaft.{declaration}\n")
-    result = run(file, schedule=1)
+    result = run(file, learns=False)
     assert (result.verdict, result.not_judged) == (Verdict.PASSED, ())
 
 
@@ -156,7 +153,7 @@ def unpack(shape, value, fields):
 def test_a_record_whose_list_begins_with_a_placeholder_is_named_and_not_misread(tmp_path):
     file = write(tmp_path, Style(nesting="wrapped entries"))
     file.write_text(file.read_text() + PLACEHOLDER)
-    result = run(file, SCHEDULE)
+    result = run(file)
     assert result.verdict is Verdict.PASSED, result.reason
     assert ("entries is a record, not a list",) in [skipped.wrong_types for skipped in result.not_judged]
     assert not any(skipped.likely_names for skipped in result.not_judged)
@@ -182,5 +179,19 @@ Raft.request_vote = handler("request_vote")
 def test_the_vote_is_learned_although_each_winner_was_refused_first(tmp_path):
     file = renamed.write(tmp_path, Shape(methods={}))
     file.write_text(file.read_text() + ASKS_TWICE)
-    assert run(file, SCHEDULE).not_judged == ()
-    assert [skipped.missing for skipped in run(file, 8).not_judged] == [("vote_granted",)]
+    assert run(file).not_judged == ()
+
+
+@pytest.mark.slow
+def test_handlers_with_long_names_are_checked_without_learning(tmp_path):
+    text = (Path(__file__).parents[3] / "impls/reference/raft.py").read_text()
+    text = re.sub(r"\bappend_entries\b", "append_log_handler", text)
+    (tmp_path / "raft.py").write_text(re.sub(r"\brequest_vote\b", "on_vote_request", text))
+    result = run(tmp_path / "raft.py", learns=False)
+    assert (result.verdict, result.not_judged) == (Verdict.PASSED, ())
+
+
+@pytest.mark.slow
+def test_a_term_inside_a_header_is_read_without_learning(tmp_path):
+    result = run(write(tmp_path, Style(nesting="header")), learns=False)
+    assert (result.verdict, result.not_judged) == (Verdict.PASSED, ())
