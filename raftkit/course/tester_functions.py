@@ -2,7 +2,6 @@
 
 Each constant is a pattern for ``Type.Method`` or ``Function``, which Python and Go must read alike. An edition that
 renames one of these functions says so in its row, as ``renamed={"InitDaemon": "RunServer"}``, and no pattern changes.
-To match more functions of an existing edition would change its runs, so that needs a new schedule.
 """
 
 import re

@@ -56,9 +56,17 @@ def test_only_a_goto_upwards_makes_a_loop() -> None:
     assert list(parsed(text)[0].backward_gotos) == [text.index("goto again")]
 
 
-def test_schedule_3_takes_a_label_of_another_function_for_one_above() -> None:
-    text = HEAD + "func f() {\nend:\n\tgoto end\n}\nfunc g() {\n\tgoto end\nend:\n}"
-    assert len(parsed(text)[0].backward_gotos) == 2
+@pytest.mark.parametrize(
+    "above",
+    [
+        pytest.param("func f() {\nend:\n}\nfunc g() {", id="label-of-another-function"),
+        pytest.param("func g() {\n\tfunc() {\n\tend:\n\t}()", id="label-of-a-literal"),
+        pytest.param("func g() {\n\t_ = span{\n\t\tend: 1,\n\t}", id="key"),
+    ],
+)
+def test_a_namesake_above_does_not_make_a_goto_a_loop(above: str) -> None:
+    text = HEAD + above + "\nagain:\n\tgo func() {}()\n\tgoto end\nend:\n\tgoto again\n}"
+    assert list(parsed(text)[0].backward_gotos) == [text.index("goto again")]
 
 
 def test_in_any_text_a_loop_is_a_for_with_a_block() -> None:

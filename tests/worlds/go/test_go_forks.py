@@ -16,6 +16,7 @@ from raftkit.errors import ContractError
 from raftkit.explain.go_words import go_text
 from raftkit.model import Verdict
 from raftkit.runner.gotest.goroutines import read_stacks
+from raftkit.trace import RpcDelivered, RpcSent, read_trace
 
 CMU = FORKS["CMU 15-440"]
 OWN = CourseFork(
@@ -185,3 +186,7 @@ def test_gotest_finds_the_line_in_a_fork(tmp_path):
     file.write_text(file.read_text().replace(", rf.currentTerm, true", " + 1, rf.currentTerm, true"))
     done = run_raftkit("gotest", "TestBasicAgree2B", "--seed", "1", "-j1", cwd=tmp_path, timeout=600)
     assert re.search(r"code +raft/raft.go:\d+ in PutCommand", done.stdout), done.stdout
+    events = list(read_trace(next(tmp_path.glob(".raftkit/runs/2*/*/trace.jsonl"))))
+    sent_ns = {event.call: event.at_ns for event in events if type(event) is RpcSent}
+    travel_ns = [event.at_ns - sent_ns[event.call] for event in events if type(event) is RpcDelivered]
+    assert min(travel_ns) >= 10_000, "messages take time on a network of any name"

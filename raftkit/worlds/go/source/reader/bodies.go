@@ -7,10 +7,32 @@ import (
 	"strings"
 )
 
+// A label holds only in its own function, and not in the function literals there.
+type label struct {
+	function ast.Node
+	name     string
+}
+
+type jump struct {
+	keyword token.Token
+	target  label
+}
+
+// labelAt returns the label that a name stands for. Inner functions come after their outer ones.
+func labelAt(name *ast.Ident, functions []ast.Node) label {
+	for i := len(functions) - 1; i >= 0 && name != nil; i-- {
+		if functions[i].Pos() <= name.Pos() && name.Pos() < functions[i].End() {
+			return label{functions[i], name.Name}
+		}
+	}
+	return label{}
+}
+
 // bodies lists the names, assignments, loops and paths of a file that has no syntax error.
 func (f *file) bodies(syntax *ast.File) {
 	roles := map[ast.Node]string{} // a node gives them to its children, which are visited later
-	labels, above, jumps := map[ast.Node]*ast.Ident{}, map[string]bool{}, map[string]bool{}
+	labels, above, jumps := map[ast.Node]*ast.Ident{}, map[label]bool{}, map[jump]bool{}
+	var functions []ast.Node
 	hasElse := map[ast.Node]bool{}
 	var loops []*ast.ForStmt
 	var visit func(ast.Node) bool
@@ -54,19 +76,16 @@ func (f *file) bodies(syntax *ast.File) {
 			}
 		case *ast.KeyValueExpr:
 			f.assignment(node, node.Key, ":", node.Value)
-			if !strings.HasSuffix(strings.TrimRight(f.text[:f.at(node.Pos())], " \t"), ",") {
-				above[dotted(node.Key)] = true // a gap of schedule 3; see raftkit/runner/gotest/timing.py
-			}
 		case *ast.RangeStmt:
 			roles[node.Key], roles[node.Value], roles[node.X] = "set", "set", "drain"
 			f.lists["range_bodies"] = append(f.lists["range_bodies"], f.at(node.Body.Lbrace+1))
 		case *ast.ForStmt:
 			loops = append(loops, node)
 		case *ast.LabeledStmt:
-			labels[node.Stmt], above[node.Label.Name] = node.Label, true
+			labels[node.Stmt], above[labelAt(node.Label, functions)] = node.Label, true
 		case *ast.BranchStmt:
-			jumps[node.Tok.String()+" "+dotted(node.Label)] = true
-			if node.Tok == token.GOTO && above[dotted(node.Label)] {
+			jumps[jump{node.Tok, labelAt(node.Label, functions)}] = true
+			if node.Tok == token.GOTO && above[labelAt(node.Label, functions)] {
 				f.lists["backward_gotos"] = append(f.lists["backward_gotos"], f.at(node.Pos()))
 			}
 			f.add("flow", f.at(node.Pos()), node.Tok.String())
@@ -77,7 +96,10 @@ func (f *file) bodies(syntax *ast.File) {
 			f.add("flow", f.at(node.Pos()), "case")
 		case *ast.CaseClause:
 			f.add("flow", f.at(node.Pos()), "case")
+		case *ast.FuncDecl:
+			functions = append(functions, node)
 		case *ast.FuncLit:
+			functions = append(functions, node)
 			if roles[node.Body] = "func"; roles[node] == "defer" {
 				roles[node.Body] = "defer func"
 			}
@@ -94,14 +116,14 @@ func (f *file) bodies(syntax *ast.File) {
 		ast.Inspect(each, visit)
 	}
 	for _, loop := range loops {
-		start, label := loop.Pos(), dotted(labels[loop])
-		isNamed := label != "" && (jumps["break "+label] || jumps["continue "+label])
+		start, own := loop.Pos(), labelAt(labels[loop], functions)
+		isNamed := own.name != "" && (jumps[jump{token.BREAK, own}] || jumps[jump{token.CONTINUE, own}])
 		if isNamed {
 			start = labels[loop].Pos()
 		}
 		if !counts(loop) {
 			header := append(append(words(loop.Init), words(loop.Cond)...), words(loop.Post)...)
-			f.add("open_loops", f.at(start), f.at(loop.Body.Lbrace+1), f.at(loop.End()), isNamed && jumps["goto "+label],
+			f.add("open_loops", f.at(start), f.at(loop.Body.Lbrace+1), f.at(loop.End()), isNamed && jumps[jump{token.GOTO, own}],
 				slices.ContainsFunc(header, compares), slices.Contains(header, "atomic"))
 		}
 	}

@@ -233,10 +233,9 @@ func received(channel unsafe.Pointer, value unsafe.Pointer) {
 	}
 }
 
-// takeAfterStop adds its tap alone, so that the other taps stay as older traces have them.
 func (s *server) takeAfterStop(message reflect.Value) {
-	if index, isSnapshot := appliedIndex(message); index > 0 && memory != nil {
-		add("TookAfterStop", s.number, index, isSnapshot)
+	if index, isSnapshot := appliedIndex(message); index > 0 {
+		write("TookAfterStop", s.number, index, isSnapshot)
 	}
 }
 

@@ -11,11 +11,10 @@ import (
 
 var toldUnseen []string
 
-// unseen adds its tap alone, so that the other taps stay as older traces have them.
 func unseen(what string, why string) {
-	if memory != nil && !slices.Contains(toldUnseen, what) {
+	if !slices.Contains(toldUnseen, what) {
 		toldUnseen = append(toldUnseen, what)
-		add("Unseen", what, why)
+		write("Unseen", what, why)
 	}
 }
 
