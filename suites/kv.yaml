@@ -668,7 +668,7 @@ tests:
 
   # The seed draws the dimensions: see swarm.yaml. By default these run last, with one seed.
   TestSwarmKV:
-    title: calls in a storm with drawn dimensions, and then at every server
+    title: calls in a storm with random settings, and then at every server
     source: Raft §7, §8
     draw:
       servers: [3, 3, 3, 3, 4, 5, 5, 7]

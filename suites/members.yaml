@@ -479,7 +479,7 @@ tests:
 
   # The seed draws the dimensions: see swarm.yaml.
   TestSwarmMembers:
-    title: random changes in a storm with drawn dimensions
+    title: random changes in a storm with random settings
     source: thesis §4, §5.1
     draw:
       servers: [4, 4, 5, 5, 5, 7]

@@ -461,7 +461,7 @@ tests:
 
   # The seed draws the dimensions: see swarm.yaml.
   TestSwarmReads:
-    title: reads in a storm with drawn dimensions
+    title: reads in a storm with random settings
     source: thesis §6.4
     draw:
       servers: [3, 3, 4, 5, 7]

@@ -6,7 +6,7 @@
 # accept that. So `rpc_flood` does not judge, and long outages use only faults at which calls fail slowly.
 
 part: swarm
-title: storms with drawn sizes, faults and lengths
+title: storms with random sizes, faults and lengths
 shared:
   # A Raft may not answer while its service stalls, so the time bounds the rounds.
   commands:
@@ -36,7 +36,7 @@ shared:
 
 tests:
   TestSwarm:
-    title: a storm with drawn dimensions
+    title: a storm with random settings
     source: Raft §5, §7
     draw:
       servers: [3, 3, 3, 4, 5, 5, 7, 7]

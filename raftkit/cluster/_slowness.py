@@ -53,9 +53,9 @@ class Slowness:
         """Let the places be slow that follow from a seed."""
         self._seed, self._last, self.is_on, self._began_ns = seed, last, True, self._kernel.now_ns
         self._holds_calls = holds_calls
-        text = "some places in the code are slow"
+        text = "threads are paused at some points in the code"
         if holds_calls:
-            text += ", and a thread may be held before a call"
+            text += ", and some RPCs are delayed before they are sent"
         self._trace.emit(FaultBegan(self._began_ns, FAULT, SLOWNESS, text, line, list(range(servers))))
         self._tell_all()
         self._kernel.spawn(self._end_in_time, name="the end of slowness")

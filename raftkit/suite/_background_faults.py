@@ -59,8 +59,8 @@ class BackgroundFault(msgspec.Struct, frozen=True, kw_only=True):
         """Say what comes, and when."""
         if self.fault.for_ is None:
             return f"{self.fault.words(n)}, {self.pause.words(n)} after the beginning"
-        when = f"at {self.at.replace('_', ' ')}s" if self.at else "again and again"
-        return f"{self.fault.words(n)}, {when}, pauses of {self.pause.words(n)}"
+        when = f"at {self.at.replace('_', ' ')}s" if self.at else "repeatedly"
+        return f"{self.fault.words(n)}, {when}, at intervals of {self.pause.words(n)}"
 
     def begin(self, context: Context, name: str) -> None:
         """Let it come from now on, with a random stream of its own, until all faults are healed."""

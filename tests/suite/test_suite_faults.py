@@ -30,7 +30,7 @@ def fault(step: str, servers: int = 3) -> Any:
         ),
         (
             "partition: {shape: isolate, around: leader, lost: received}",
-            "partition S1 | S0 S2, what the first receive is lost",
+            "partition S1 | S0 S2, only messages to the first group are lost",
             {(0, 1), (2, 1)},
         ),
         ("cut: {from: leader, to: leader + 1}", "cut S1 | S2", {(1, 2), (2, 1)}),
@@ -144,10 +144,10 @@ def test_a_background_is_told_in_words() -> None:
     """What comes, for how long, how far apart."""
     test = with_background("{partition: {shape: halves, for: 1s}, pause: 1s..3s}")
     assert (
-        "faults while these steps run\n    cut the servers into halves, for 1 s, again and again"
+        "faults while these steps run\n    split the servers into two halves, for 1 s, repeatedly"
         in describe_test(test)
     )
-    assert "hold back messages by 5 ms, 0 ms after the beginning" in describe_test(
+    assert "delay messages by 5 ms, 0 ms after the beginning" in describe_test(
         with_background("delay: {by: 5ms}")
     )
 

@@ -19,7 +19,7 @@ class Fault:
 
     Attributes:
         kind: A word for its sort, the step's name in a suite.
-        text: What it is, in words: ``cut S2 off from all others``.
+        text: What it is, in words: ``isolate S2``.
         servers: The affected servers; empty if it affects none in particular.
     """
 

@@ -92,7 +92,7 @@ class Delay(Fault):
             )  # products are the same on every machine; logarithms may differ
         delay_ns = self.low_ns + int((self.high_ns - self.low_ns) * share)
         learns_ns = random.randint(*LEARNS_OF_LOSS_MS) * MS if self.times_out else 0
-        return "is held back", DeliveryPlan(learns_ns=learns_ns, delay_ns=delay_ns, why="delay")
+        return "is delayed", DeliveryPlan(learns_ns=learns_ns, delay_ns=delay_ns, why="delay")
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -181,7 +181,7 @@ class SkewClocks(Fault):
         """Set them wrong."""
         for server in self.servers:
             cluster.set_clock(server, ahead_ns=self.ahead_ns, drift_ppm=self.drift_ppm)
-            bite(f"the clocks of S{server} are wrong")
+            bite(f"the clocks of S{server} are skewed")
 
         def end() -> None:
             for server in self.servers:

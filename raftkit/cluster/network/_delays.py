@@ -89,4 +89,4 @@ class Weather:
 
 
 def _why(fate: DeliveryPlan) -> str:
-    return fate.why or "rough weather"
+    return fate.why or "random delay"

@@ -15,7 +15,7 @@ GROUPS = {
     "connected": "the connected servers",
     "each_connected": "each connected server",
     "crashed": "the crashed servers",
-    "disconnected": "the servers cut off",
+    "disconnected": "the disconnected servers",
 }
 """How known groups of servers are called."""
 

@@ -76,7 +76,9 @@ class CheckTerms(Step):
 
     def words(self, n: int | None) -> str:
         least = "" if self.at_least.constant(n) == 0 else f", at least {self.at_least.words(n)}"
-        return f"check that all are in the same term{least}" + (f": `{self.save.name}`" if self.save else "")
+        return f"check that all servers are in the same term{least}" + (
+            f": `{self.save.name}`" if self.save else ""
+        )
 
 
 @step("check_not_committed", main="index", traits=StepTrait.ONLY_CHECKS)
@@ -101,7 +103,7 @@ class CheckNotCommitted(ExcusableStep):
             )
 
     def words(self, n: int | None) -> str:
-        return f"check that index {self.index.words(n)} is committed nowhere"
+        return f"check that no server has committed index {self.index.words(n)}"
 
 
 @step("check_committed", traits=StepTrait.ONLY_CHECKS | StepTrait.ONLY_FOR_RAFT)
@@ -168,7 +170,7 @@ class CheckLiveness(Step):
         context.group.check_liveness(context.command(self.command), context.duration(self.within))
 
     def words(self, n: int | None) -> str:
-        return f"check that within {self.within.words(n)} somebody leads, commands commit, and all catch up"
+        return f"check that within {self.within.words(n)} a server leads, commands commit, and all servers catch up"
 
 
 @step("check_majority", main="servers", traits=StepTrait.ONLY_FOR_RAFT)
@@ -290,4 +292,4 @@ class RemarkStep(Step):
             )
 
     def words(self, n: int | None) -> str:
-        return f"remark when {self.when.words(n)}: {self.text}"
+        return f"warn when {self.when.words(n)}: {self.text}"

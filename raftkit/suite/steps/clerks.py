@@ -68,7 +68,7 @@ class ClerkCallStep(ClerkStep):
         clerks.call(clerk, CallKind(self.kind), key, wait=context.truth(self.wait), size=size)
 
     def words(self, n: int | None) -> str:
-        waits = ", and go on" if self.wait.constant(n) is False else ""
+        waits = ", without waiting" if self.wait.constant(n) is False else ""
         return f"let clerk {self.clerk.words(n)} make a call: {self.kind} key {self.key.words(n)}{waits}"
 
 

@@ -110,7 +110,7 @@ class Agree(Step):
         text = f"agree on {command_words(self.command, n)}, applied by {servers_words(self.servers, n)}"
         retry = self.retry.constant(n)
         if retry is not False:
-            text += ", offered again until it is" if retry else f"; retry: {self.retry.words(n)}"
+            text += ", with retries" if retry else f"; retry: {self.retry.words(n)}"
         if self.index is not None:
             text += f", at index {self.index.words(n)}"
         return text + _saved(self.save)
@@ -284,7 +284,7 @@ def command_words(command: Expression, n: int | None) -> str:
         case Name(name="random"):
             return "a random command"
         case FunctionCall(function="random_string"):
-            return f"a random text of {words(command.node.arguments[0], n)} characters"
+            return f"a random string of {words(command.node.arguments[0], n)} characters"
         case Binary(operator=".."):
             return f"a random command {command.words(n)}"
     return f"command {command.words(n)}"

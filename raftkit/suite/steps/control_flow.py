@@ -82,7 +82,7 @@ class Chance(Step):
         run_one_way(context, context.draw_percent() < chance, self.steps, self.else_)
 
     def words(self, n: int | None) -> str:
-        return f"with a chance of {self.chance.words(n)}"
+        return f"with probability {self.chance.words(n)}"
 
     def blocks(self) -> tuple[Block, ...]:
         return two_ways(self.steps, self.else_)
@@ -155,10 +155,10 @@ class Choose(Step):
             first += len(option.steps)
 
     def words(self, n: int | None) -> str:
-        return "choose by chance"
+        return "choose at random"
 
     def blocks(self) -> tuple[Block, ...]:
-        return tuple(Block(o.steps, f"with a chance of {o.chance.words(None)}") for o in self.options)
+        return tuple(Block(o.steps, f"with probability {o.chance.words(None)}") for o in self.options)
 
 
 # -- Shared steps

@@ -16,17 +16,17 @@ _WITHOUT_SIDES = ("bridge", "ring")
 _RING_FROM = 4
 """In a smaller ring, every server reaches every other."""
 _SHAPES = {
-    "isolate": "cut {around} off from all others",
-    "minority": "cut a minority with {around} off",
-    "majority": "cut a majority with {around} off",
-    "halves": "cut the servers into halves",
-    "bridge": "cut all but {around} into halves that only it hears both",
-    "ring": "let each server hear another majority only, a ring",
+    "isolate": "isolate {around}",
+    "minority": "cut off a minority that includes {around}",
+    "majority": "cut off a majority that includes {around}",
+    "halves": "split the servers into two halves",
+    "bridge": "split the servers into two halves, with {around} as the bridge",
+    "ring": "form a ring, in which each server reaches a different majority",
 }
 _LOST = {
     "both": "",
-    "sent": "; only what these send is lost",
-    "received": "; only what these receive is lost",
+    "sent": "; only their outgoing messages are lost",
+    "received": "; only their incoming messages are lost",
 }
 
 
@@ -84,12 +84,12 @@ class Partition(FaultStep):
         silent = (
             ""
             if self.lost == "both"
-            else f", what the first {'send' if self.lost == 'sent' else 'receive'} is lost"
+            else f", only messages {'from' if self.lost == 'sent' else 'to'} the first group are lost"
         )
         return CutLinks(text=f"partition {sides.text}{silent}", servers=sides.inside, links=links)
 
     def what(self, n: int | None) -> str:
-        around = "a drawn server" if self.around is None else self.around.words(n)
+        around = "a random server" if self.around is None else self.around.words(n)
         return _SHAPES[self.shape].format(around=around) + _LOST[self.lost]
 
 

@@ -1,4 +1,4 @@
-"""Steps that do something to messages: lose, hold back and duplicate those that they are aimed at."""
+"""Steps that do something to messages: drop, delay and duplicate those that they are aimed at."""
 
 # ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
 
@@ -146,7 +146,7 @@ class DropMessages(AimedStep):
         return Drop(text=self.what(context.n), aim=aim)
 
     def what(self, n: int | None) -> str:
-        return f"lose {self.struck(n)}"
+        return f"drop {self.struck(n)}"
 
 
 @step("delay")
@@ -184,7 +184,7 @@ class DelayMessages(AimedStep):
     def what(self, n: int | None) -> str:
         tail = ", mostly short" if self.spread == "long_tail" else ""
         tail += "" if self.times_out.constant(n) is False else "; their calls fail at once"
-        return f"hold back {self.struck(n)} by {self.by.words(n)}{tail}"
+        return f"delay {self.struck(n)} by {self.by.words(n)}{tail}"
 
 
 @step("duplicate")
@@ -216,7 +216,7 @@ class DuplicateRequests(AimedStep):
         return Duplicate(text=self.what(context.n), aim=requests, low_ns=low_ns, high_ns=high_ns)
 
     def what(self, n: int | None) -> str:
-        return f"duplicate {self.struck(n).replace('messages', 'requests')}, the copy {self.after.words(n)} later"
+        return f"duplicate {self.struck(n).replace('messages', 'requests')} after {self.after.words(n)}"
 
 
 def ends_ns(expression: Expression, context: Context) -> tuple[int, int]:

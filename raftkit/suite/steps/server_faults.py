@@ -30,7 +30,7 @@ from raftkit.suite.steps._counts import share_of
 from raftkit.suite.steps._fault_step import FaultStep
 
 MILLION = 1_000_000
-_PARTLY = ", after a part of a write"
+_PARTLY = ", after a partial write"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -65,10 +65,10 @@ class FreezeStep(OutageStep):
 
     def make(self, context: Context) -> Fault | None:
         servers, names = self.struck(context)
-        return Freeze(text=f"{names} stand still", servers=servers) if servers else None
+        return Freeze(text=f"{names} frozen", servers=servers) if servers else None
 
     def what(self, n: int | None) -> str:
-        return f"let {self.servers.words(n)} stand still"
+        return f"freeze {self.servers.words(n)}"
 
 
 @step("stall", main="servers")
@@ -148,7 +148,7 @@ class DiskErrorStep(OutageStep):
 
     def what(self, n: int | None) -> str:
         partly = "" if self.partial.constant(n) is False else _PARTLY
-        return f"let disks of {self.servers.words(n)} fail, {self._which(n)}{partly}"
+        return f"make the disks of {self.servers.words(n)} fail, {self._which(n)}{partly}"
 
 
 @step("clock")
@@ -210,4 +210,4 @@ class SetClockWrong(OutageStep):
         return ", ".join(text.format(what.words(n)) for text, what in words if what is not None)
 
     def what(self, n: int | None) -> str:
-        return f"set the clocks of {self.servers.words(n)} wrong: {self._how(n)}"
+        return f"skew the clocks of {self.servers.words(n)}: {self._how(n)}"

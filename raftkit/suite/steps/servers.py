@@ -133,7 +133,7 @@ class Crash(FaultStep):
         if self.when is None:
             return f"crash {self.servers.words(n)}"
         time = "" if self.nth is None else f" {self.nth.words(n)} times"
-        return f"crash the first of {self.servers.words(n)} to come{time} to this point: {self.when.replace('_', ' ')}"
+        return f"crash the first of {self.servers.words(n)} to reach this point{time}: {self.when.replace('_', ' ')}"
 
 
 @step("wipe", main="servers", traits=StepTrait.NEEDS_PERSISTER)
@@ -213,9 +213,9 @@ class NetworkStep(Step):
         if self.long_reordering is not None:
             held = self.long_reordering.constant(n)
             parts.append(
-                {True: "hold back replies for long", False: "hold back no replies"}.get(
+                {True: "reorder replies with long delays", False: "stop reordering replies"}.get(
                     held is True if isinstance(held, bool) else None,  # type: ignore[arg-type]
-                    f"hold back replies: {self.long_reordering.words(n)}",
+                    f"reorder replies: {self.long_reordering.words(n)}",
                 )
             )
         return "; ".join(parts)

@@ -53,7 +53,7 @@ class Parallel(_Tasks):
 
     def words(self, n: int | None) -> str:
         number = f", numbered `{self.as_.name}` from 0" if self.as_ else ""
-        return f"do {self.times.words(n)} times at once{number}"
+        return f"run {self.times.words(n)} tasks in parallel{number}"
 
 
 @step("background", main="times", beside=True)
@@ -69,7 +69,7 @@ class Background(_Tasks):
 
     def words(self, n: int | None) -> str:
         number = f", numbered `{self.as_.name}` from 0" if self.as_ else ""
-        return f"start {self.times.words(n)} times in the background{number}"
+        return f"start {self.times.words(n)} tasks in the background{number}"
 
 
 @step("wait_for_background")
@@ -82,7 +82,7 @@ class WaitForBackground(Step):
         wait_for_background(context)
 
     def words(self, n: int | None) -> str:
-        return "wait for everything in the background"
+        return "wait for all background tasks"
 
 
 def wait_for_background(context: Context) -> None:

@@ -84,4 +84,4 @@ class CheckLinearizable(Step):
         context.workload.judge()
 
     def words(self, n: int | None) -> str:
-        return "let the workload's clients end, and check that what they saw is linearizable"
+        return "stop the workload's clients, and check that their history is linearizable"

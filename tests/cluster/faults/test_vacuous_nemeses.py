@@ -73,7 +73,7 @@ def test_a_nemesis_that_never_came_is_vacuous_too(run: Run) -> None:
     """The test ended before its background began."""
     result = run("check_one_leader", background="{partition: {shape: halves, for: 1s}, pause: 60s}")
     assert result.verdict is Verdict.VACUOUS
-    assert "cut the servers into halves, for 1 s, again and again, pauses of 60 s" in result.reason
+    assert "split the servers into two halves, for 1 s, repeatedly, at intervals of 60 s" in result.reason
 
 
 @pytest.mark.parametrize(
@@ -168,7 +168,7 @@ def test_chance_of_the_background_leaves_the_steps_alone(run: Run, tmp_path: Pat
     ("background", "says"),
     [
         ("{cut: {from: 0, to: 1, for: 20ms}, pause: 50ms}", "the background faults of line 6 have not ended"),
-        ("{delay: {by: 1ms}}", "there are still faults: hold back messages"),
+        ("{delay: {by: 1ms}}", "there are still faults: delay messages"),
     ],
 )
 def test_liveness_waits_for_the_end_of_the_background(run: Run, background: str, says: str) -> None:
