@@ -1,14 +1,11 @@
 """``compaction_frees`` convicts whoever keeps what its snapshots cover, on disk or in memory, and nobody who lags a little."""
 
-from dataclasses import replace
-
 import pytest
 from history import show
 
 from raftkit.errors import RunFailed
 from raftkit.model import SECOND
 from raftkit.oracles import ChecksRetainedEntries, SnapshotsFreeMemory
-from raftkit.report.failure.limit_rows import limit_rows
 from raftkit.trace import (
     Applied,
     Event,
@@ -77,7 +74,7 @@ def test_a_log_that_is_never_cut(service):
     assert 80 < life.index < 200
 
 
-def test_the_brief_row_seen_keeps_the_measured_value():
+def test_the_headline_has_the_measured_value():
     life = Life()
     life.save(0)
     life.grow(200)
@@ -87,11 +84,10 @@ def test_the_brief_row_seen_keeps_the_measured_value():
         life.save(900)
     life.oracle.remark_on_held(0, 900, 0, "log", life.now_ns)
     (remark,) = life.oracle.remarks.made.values()
-    in_go = replace(kept.value.failure, observed=remark.observed)
 
-    assert "900 entries" in dict(limit_rows(kept.value.failure, is_brief=True))["seen"]
-    assert "900 entries" in dict(limit_rows(in_go, is_brief=True))["seen"]
-    assert "13,530 bytes" in dict(limit_rows(grown.value.failure, is_brief=True))["seen"]
+    assert "900 log entries" in kept.value.failure.summary
+    assert "900 log entries" in remark.summary
+    assert "13,530 bytes, but the limit is" in grown.value.failure.summary
 
 
 def test_an_implementation_with_large_entries_is_measured_by_them():

@@ -25,7 +25,8 @@ def never_returned(history: Sequence[Operation], numbers: list[int], now_ns: int
     since = [each for each in history if (each.returned_ns or 0) > now_ns - limit_ns // 2]
     return RunFailed.of(
         "CallNeverReturned",
-        f"the call `{describe_action(first.action)}` of clerk {first.client} does not return",
+        f"the call `{describe_action(first.action)}` of clerk {first.client} does not return "
+        f"within {limit_ns // SECOND} s",
         expected=f"each call returns within {limit_ns // SECOND} s, if its clerk reaches a majority of the "
         "servers and those servers reach each other",
         observed=f"it was called at t={seconds(first.called_ns)}; in the last {limit_ns // 2 // SECOND} s, "
@@ -38,7 +39,7 @@ def state_too_large(server: int, size: int, limit: int, factor: int, waited_ns: 
     """A log is not trimmed."""
     return RunFailed.of(
         "ServiceStateTooLarge",
-        f"server {server} has saved {size:,} bytes of Raft state, with a limit of {limit:,}",
+        f"server {server} has saved {size:,} bytes of Raft state, but at most {factor * limit:,} are allowed",
         expected=f"at most {factor * limit:,} bytes: the service takes a snapshot when the state nears the limit",
         observed=f"{size:,} bytes, {waited_ns // SECOND} s after the last call has returned",
         servers=[server],
@@ -49,7 +50,7 @@ def snapshot_too_large(server: int, size: int, bound: int) -> RunFailed:
     """A snapshot holds more than the keys and one record for each clerk."""
     return RunFailed.of(
         "SnapshotTooLarge",
-        f"server {server} has saved a snapshot of {size:,} bytes",
+        f"server {server} has saved a snapshot of {size:,} bytes, but the limit is {bound:,}",
         expected=f"at most {bound:,} bytes for the few short keys and values of this test",
         observed=f"{size:,} bytes",
         servers=[server],

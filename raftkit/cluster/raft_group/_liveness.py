@@ -187,7 +187,8 @@ class Liveness:
         applied = self._applied(server)
         return self._failed(
             "NotCaughtUp",
-            f"all faults have ended, but server {server} does not catch up: it lacks index {applied + 1}",
+            f"all faults have ended, but server {server} does not catch up {self._within(CATCH_UP_NS)}: "
+            f"it lacks index {applied + 1}",
             expected=f"a majority has applied index {index}, so every server must apply it {self._within(CATCH_UP_NS)}",
             observed=", ".join(
                 f"server {other} has applied up to index {self._applied(other)}"

@@ -119,7 +119,7 @@ class Majority:
         lacks = "commit nothing" if has_leader else "have no leader"
         return RunFailed.of(
             "MajorityStandsStill",
-            f"servers {names} are a majority and reach each other, but {lacks}",
+            f"servers {names} are a majority and reach each other, but {lacks} for {seconds(self._patience_ns)}",
             expected=f"a leader commits a command within {seconds(self._patience_ns)} after "
             f"t={seconds(self._began_ns)}",
             observed="\n".join(

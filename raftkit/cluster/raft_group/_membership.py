@@ -147,7 +147,7 @@ class Membership:
             return
         raise RunFailed.of(
             "ChangeNotFinished",
-            f"the members do not change to {wanted}",
+            f"the members do not change to {wanted} within {seconds(within_ns)}",
             expected=f"a leader commits each step of the change within {seconds(within_ns)}",
             observed=last,
         )

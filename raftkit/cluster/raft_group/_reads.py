@@ -123,7 +123,7 @@ class Reads:
 def _no_leader(within_ns: int) -> RunFailed:
     return RunFailed.of(
         "NoLeader",
-        "expected one leader, got none",
+        f"expected one leader, got none within {seconds(within_ns)}",
         expected=f"within {seconds(within_ns)}, a connected server becomes the leader and serves a read",
         observed="no connected server ever claimed to be the leader",
     )
@@ -132,7 +132,7 @@ def _no_leader(within_ns: int) -> RunFailed:
 def _never_ends(read: ReadCall, within_ns: int) -> RunFailed:
     return RunFailed.of(
         "ReadNeverEnds",
-        f"read_index() of server {read.server} does not return",
+        f"read_index() of server {read.server} does not return within {seconds(within_ns)}",
         expected=f"a server that reaches a majority allows or refuses every read within {seconds(within_ns)}",
         observed=f"the call at t={seconds(read.began_ns)} has not returned",
         servers=[read.server],
@@ -143,9 +143,9 @@ def _not_served(read: ReadCall, applied: int, within_ns: int) -> RunFailed:
     is_refused = read.index is None
     return RunFailed.of(
         "ReadNotServed",
-        f"server {read.server} leads, but refuses every read"
+        f"server {read.server} leads, but refuses every read for {seconds(within_ns)}"
         if is_refused
-        else f"read_index() of server {read.server} returns an index that is never applied",
+        else f"read_index() of server {read.server} returns an index that is not applied within {seconds(within_ns)}",
         variant="refused" if is_refused else "not applied",
         expected=f"a leader that reaches a majority serves a read within {seconds(within_ns)}, even if no "
         "new command arrives",

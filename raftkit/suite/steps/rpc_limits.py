@@ -40,20 +40,22 @@ class _CheckTraffic(Step):
         used, least = count - context.number(self.since), context.number(self.at_least)
         most = None if self.at_most is None else context.number(self.at_most)
         unit = "bytes" if what == "Bytes" else what
+        period = self._period(context, counter)
+        sent = f"{used:,} {unit} were sent {period.partition(', ')[0]}"
         if most is not None and used > most:
             raise context.fail(
                 f"TooMany{what}",
-                f"{used:,} {what} were sent",
+                f"{sent}, but the limit is {most:,}",
                 expected=f"at most {most:,} {unit}",
-                observed=f"{used:,} {unit} {self._period(context, counter)}",
+                observed=f"{used:,} {unit} {period}",
                 advice=_ADVICE[counter],
             )
         if used < least:
             raise context.fail(
                 f"TooFew{what}",
-                f"{used:,} {what} were sent",
+                f"{sent}, but the minimum is {least:,}",
                 expected=f"at least {least:,} {unit}",
-                observed=f"{used:,} {unit} {self._period(context, counter)}",
+                observed=f"{used:,} {unit} {period}",
             )
 
     def _period(self, context: Context, counter: str) -> str:
@@ -113,7 +115,7 @@ class CheckSavedState(Step):
         if size >= bound:
             raise context.fail(
                 "SavedStateTooLarge",
-                f"a server's persisted Raft state takes {size:,} bytes",
+                f"a server's persisted Raft state takes {size:,} bytes, but must stay below {bound:,}",
                 expected=f"less than {bound:,} bytes",
                 observed=f"{size:,} bytes at t={seconds(context.cluster.now_ns)}",
                 advice="remove the entries that a snapshot contains, and save the log again",
