@@ -41,7 +41,6 @@ from raftkit.report.failure.failure_layout import (
     other_steps,
 )
 from raftkit.report.failure.field_facts import fact_lines, is_behind_hint, telling_facts
-from raftkit.report.failure.limit_rows import limit_rows
 from raftkit.report.failure.needs import needs_row
 from raftkit.report.failure.service_rows import call_rows, has_telling_blame
 from raftkit.report.failure.source_listing import BASIS_WORDS, MOST_LINES, around_marked
@@ -200,23 +199,13 @@ class _Rows:
     def text(self, name: str, text: str, most: int = 1) -> list[str]:
         return _cut(self.label(name), sanitize_line(text), _room(self.width), most)
 
-    def of_limit(self, failure: Failure) -> Iterator[str]:
-        """Yield the limit and the measured value. They stay on the smallest screen, whatever the finders add."""
-        is_brief = failure.code is not None and not self.detail.has_extras
-        for name, text in limit_rows(failure, is_brief=is_brief):
-            yield from self.text(name, text, max(self.detail.prose, LONGEST_HEAD))
-
     def of_cause(self, failure: Failure, *, says_if_none: bool) -> Iterator[str]:
         detail = self.detail
-        yield from self.of_limit(failure)
         for name, text in _call_rows(failure, detail):
             yield from self.text(name, text, detail.prose)
         yield from self.text("cause", NO_CAUSE if says_if_none and lacks_cause(failure) else "")
         label, text = cause_of(failure)
-        if not limit_rows(failure):
-            yield from self.text("seen", seen_before_hint(failure), min(detail.prose, LONGEST_HEAD))
-        elif label == "seen" and text != short_server_names(_general(failure)):
-            text = ""  # it would repeat what was measured
+        yield from self.text("seen", seen_before_hint(failure), min(detail.prose, LONGEST_HEAD))
         yield from self.text(label, text, detail.cause)
         yield from self.text("hint", added_hint(failure), detail.cause)
         yield from self.text("evidence", failure.witness, detail.prose)
@@ -227,7 +216,9 @@ class _Rows:
         """Yield the code, the callers, the stuck threads, the last words, and the last writes."""
         detail, finding = self.detail, shown_finding(failure)
         if finding:
-            if detail.has_advice and limit_rows(failure):  # the row `try` below is about the finding
+            if detail.has_advice and has_trait(
+                failure.kind, Trait.BUDGET
+            ):  # the later `try` is about the finding
                 yield from self.text("try", with_argument(failure.advice, self.argument), LONGEST_CAUSE)
             yield from self.text("finding", f"{NOT_THE_CAUSE}: {finding.text}", detail.cause)
             yield from self.text("evidence", finding.witness, detail.prose)
@@ -332,12 +323,10 @@ def cause_and_code(
     note = with_argument(DEFERRED if failure.is_watch_deferred else _note(failure), argument)
     rows = _Rows(margin, LABEL_WIDTH + 2, width, detail, implementation, argument)
     has_crash = is_crash(failure.kind) and (own_frames(failure) or last_words(failure, 1))
-    if failure.is_watch_deferred and not (failure.explanation or has_crash or limit_rows(failure)):
+    if failure.is_watch_deferred and not (failure.explanation or has_crash):
         return rows.text("note", note, LONGEST_HEAD)
     is_examined = failure.code or failure.fields or failure.watch_note or _waits(failure)
-    if not (
-        is_examined or has_crash or failure.blame or note or _line_of_test(failure) or limit_rows(failure)
-    ):
+    if not (is_examined or has_crash or failure.blame or note or _line_of_test(failure)):
         return []
     return [
         *rows.of_cause(failure, says_if_none=False),
@@ -390,7 +379,10 @@ def seen_before_hint(failure: Failure) -> str:
     if is_crash(failure.kind) and failure.servers and failure.where:
         return _observed_at(f"S{failure.servers[0]} at t={seconds(failure.where.at_ns)}", failure)
     # A suite's own check may be a limit, too, as on the speed of a service.
-    if has_trait(failure.kind, Trait.SAFETY | Trait.AT_EVENT) or failure.kind == "CheckFailed":
+    if (
+        has_trait(failure.kind, Trait.SAFETY | Trait.AT_EVENT | Trait.PROGRESS)
+        or failure.kind == "CheckFailed"
+    ):
         return short_server_names(failure.observed.strip().replace("\n", "; "))
     return ""
 

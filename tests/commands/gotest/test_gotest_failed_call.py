@@ -134,7 +134,7 @@ def test_raftkit_test_shows_a_blocked_applier_beside_the_handler(tmp_path):
         ("KVServer.Submit", "select"),
         ("KVServer.apply", "chan send"),
     ]
-    assert rows_of(screen)[:3] == ["limit", "seen", "call"]
+    assert rows_of(screen)[0] == "call"
     assert "waiting.reply <- " in screen
 
 
