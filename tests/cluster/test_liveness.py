@@ -177,7 +177,10 @@ def test_a_server_that_never_catches_up(lab):
         lab.run(steps)
     failure = caught.value.failure
     assert failure.kind == "NotCaughtUp"
-    assert failure.summary == "all faults have ended, but server 2 does not catch up: it lacks index 1"
+    assert (
+        failure.summary
+        == "all faults have ended, but server 2 does not catch up within 11.999s: it lacks index 1"
+    )
     assert "server 2 has applied up to index 0" in failure.observed
 
 
@@ -205,7 +208,7 @@ def test_a_leader_of_a_later_term_learns_by_a_new_command_what_is_committed(lab,
     if learns:
         assert 12 <= lab.run(steps) < 13
     else:
-        with pytest.raises(RunFailed, match="server 2 does not catch up: it lacks index 1"):
+        with pytest.raises(RunFailed, match=r"server 2 does not catch up within \S+: it lacks index 1"):
             lab.run(steps)
 
 
@@ -221,7 +224,7 @@ def test_what_was_applied_before_a_restart_does_not_count(lab):
         apply_at(lab, 0, 1)
         check(lab)
 
-    with pytest.raises(RunFailed, match="server 2 does not catch up: it lacks index 1"):
+    with pytest.raises(RunFailed, match=r"server 2 does not catch up within \S+: it lacks index 1"):
         lab.run(steps)
 
 

@@ -38,7 +38,10 @@ def test_an_old_leader_that_hears_no_majority_is_none(make_lab):
         check(make_lab(5), leader=0, appliers=(0, 1))
     failure = caught.value.failure
     assert failure.kind == "MajorityStandsStill"
-    assert failure.summary == "servers 1, 2 and 3 are a majority and reach each other, but have no leader"
+    assert (
+        failure.summary
+        == "servers 1, 2 and 3 are a majority and reach each other, but have no leader for 10.000s"
+    )
     lacked, told = failure.observed.split("\n")
     assert lacked.startswith("servers 1, 2 and 3 have had no leader that reaches a majority since t=0.")
     assert told.startswith("server 0 has been the leader of term 4 since t=0.")

@@ -43,7 +43,10 @@ def test_too_many_are_remarked_on_once(every_ms, args):
     """Whatever the message has beside its lack of entries."""
     (remark,) = judge(*beat(every_ms, args=args, seconds=10))
     assert remark.kind == "TooManyHeartbeats"
-    assert remark.summary == f"server 0 sends server 1 {1000 / every_ms:.0f} heartbeats a second"
+    assert (
+        remark.summary
+        == f"server 0 sends server 1 {1000 / every_ms:.0f} heartbeats a second, but the lab allows ten"
+    )
     assert "from t=0.000s to t=2.000s" in remark.observed
     assert remark.at_ns == 2 * SECOND
 

@@ -28,7 +28,7 @@ def test_one_call_more_than_the_budget_in_a_lab_second_is_a_flood() -> None:
         oracle(_sent(4 * SECOND - 1))
     failure = caught.value.failure
     assert failure.kind == "RpcFlood"
-    assert failure.summary == "server 0 sends RPCs without pause"
+    assert failure.summary == "server 0 sends RPCs without pause, more than 2500 in one second"
     assert failure.observed.startswith(
         f"{BUDGET + 1} RPCs in the second that began at t=3s; the last one was AppendEntries"
     )

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.model import Explanation, UnrelatedStep
+from raftkit.model import Code, Explanation, UnrelatedStep
 from raftkit.report.failure.short_failure import Detail, short_report
 from raftkit.report.reported_result import ReportedResult
 
@@ -38,7 +38,12 @@ def test_a_count_keeps_its_period_and_its_advice_beside_a_finding(run):
     result = run(
         "- sleep: 2s\n- let: {old: rpcs}\n- sleep: 1s\n- check_rpcs: {since: old, at_most: 1}\n", REFERENCE
     )
-    finding = UnrelatedStep(cause="entry_deleted", text="S1 cut its log", advice="keep it")
+    finding = UnrelatedStep(
+        cause="entry_deleted",
+        text="S1 cut its log",
+        advice="keep it",
+        code=Code(file="raft.py", line=7, function="f", lines=()),
+    )
     explanation = Explanation(source="", rule="").with_findings([finding])
     shown = rows(
         replace(result, failure=replace(result.failure, explanation=explanation, advice="send less"))

@@ -27,15 +27,19 @@ NEVER = "threading.Event().wait()"
     [
         (0, "0", ""),
         (0, "0 if self.me == 0 and self.calls > 3 else None", ""),
-        (0, "None", "ReadNotServed: server 0 leads, but refuses every read"),
-        (0, "self.me", "ReadNotServed: read_index() of server 1 returns an index that is never applied"),
-        (0, NEVER, "ReadNeverEnds: read_index() of server 0 does not return"),
+        (0, "None", "ReadNotServed: server 0 leads, but refuses every read for 1.000s"),
+        (
+            0,
+            "self.me",
+            "ReadNotServed: read_index() of server 1 returns an index that is not applied within 1.000s",
+        ),
+        (0, NEVER, "ReadNeverEnds: read_index() of server 0 does not return within 1.000s"),
         (
             0,
             f"{NEVER} if (self.me, self.calls) == (2, 1) else 0",
-            "ReadNeverEnds: read_index() of server 2 does not return",
+            "ReadNeverEnds: read_index() of server 2 does not return within 1.000s",
         ),
-        (3, "0", "NoLeader: expected one leader, got none"),
+        (3, "0", "NoLeader: expected one leader, got none within 1.000s"),
     ],
 )
 def test_the_leader_must_serve_a_read_and_every_read_must_end(run, leader, answer, reason):

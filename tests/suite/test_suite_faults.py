@@ -56,7 +56,7 @@ def test_an_aim_comes_from_the_fields() -> None:
         chance=0.25,
         links=frozenset({(1, 0), (1, 2)}),
     )
-    assert found.text == "lose the first 1 of 25% of request_vote replies of term 3 from `leader`"
+    assert found.text == "drop the first 1 of 25% of request_vote replies of term 3 from `leader`"
 
 
 def test_times_stay_ranges_until_a_message_meets_them() -> None:

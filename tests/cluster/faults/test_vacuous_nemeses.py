@@ -54,7 +54,7 @@ def test_a_fault_that_meets_nobody_makes_a_run_vacuous(run: Run) -> None:
     result = run("check_one_leader", "drop: {rpc: install_snapshot}", "sleep: 1s")
     assert result.verdict is Verdict.VACUOUS
     assert result.reason == (
-        "Vacuous: no check failed, but a fault had no effect: lose install_snapshot messages"
+        "Vacuous: no check failed, but a fault had no effect: drop install_snapshot messages"
     )
     assert result.failure is not None
     assert result.failure.where is not None
