@@ -29,6 +29,7 @@ class Ability(Flag):
     REAL_CLOCK = auto()
     SLOW_PLACES = auto()
     SHARED_PROCESS = auto()  # run all servers of a test in one process
+    MEMORY_CHECK = auto()  # fail a test if discarded entries stay in memory; otherwise that is a warning
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -73,7 +74,12 @@ def python_files(folder: Path) -> Iterator[Path]:
 PYTHON = Language(
     name="Python",
     title="an implementation in Python",
-    can=Ability.INLINE | Ability.RACES | Ability.RECORDING | Ability.SHARED_PROCESS | Ability.SLOW_PLACES,
+    can=Ability.INLINE
+    | Ability.RACES
+    | Ability.RECORDING
+    | Ability.SHARED_PROCESS
+    | Ability.SLOW_PLACES
+    | Ability.MEMORY_CHECK,
     sources=lambda file, root: list(dict.fromkeys([file, *python_files(root)]))[:MOST_FILES],
     suffixes=(".py",),
 )

@@ -4,6 +4,7 @@ from dataclasses import replace
 
 from msgspec import structs
 
+from raftkit.contract.languages import Ability
 from raftkit.model import Failure, OracleSet, Verdict
 from raftkit.runner.judging.judgement import Judgement
 from raftkit.runner.judging.killed_calls import raising_starts, stuck_start
@@ -47,5 +48,5 @@ def _failure_after_kill(run: SimulatedRun) -> Failure | None:
         servers = [structs.replace(server, threads=[]) for server in servers]
     for remark in raising_starts(servers, now_ns):
         run.oracle_runner.step_remarks.add(remark)
-    is_go = run.request.location.is_go
-    return stuck_start(servers) or run.oracle_runner.find_fault(servers, now_ns, is_go=is_go)
+    checks_memory = Ability.MEMORY_CHECK in run.request.location.language.can
+    return stuck_start(servers) or run.oracle_runner.find_fault(servers, now_ns, checks_memory=checks_memory)
