@@ -30,8 +30,9 @@ def rows(result):
     ],
 )
 def test_the_headline_names_the_limit(run, steps, kind, ending):
-    failure = run(f"- sleep: 2s\n{steps}\n", REFERENCE).failure
-    assert (failure.kind, failure.summary.endswith(ending)) == (kind, True), failure.summary
+    result = run(f"- sleep: 2s\n{steps}\n", REFERENCE)
+    assert result.failure.kind == kind
+    assert ending in " ".join(rows(result)[:2])
 
 
 def test_a_count_keeps_its_period_and_its_advice_beside_a_finding(run):

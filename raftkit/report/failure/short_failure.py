@@ -164,7 +164,11 @@ def in_short(record: ReportedResult, width: int | None, detail: Detail = WHOLE) 
     """Return what broke, its cause, the place in the code, and what to try."""
     room, failure = _room(width), record.failure
     title = sanitize_line(f"{failure.title}: {_summary(failure)}")
-    return [*_cut("", title, room, min(LONGEST_HEAD, detail.prose)), *rows_below_title(record, width, detail)]
+    ends_in_limit = has_trait(
+        failure.kind, Trait.BUDGET | Trait.PROGRESS
+    )  # that must fit even the smallest screen
+    most = LONGEST_HEAD if ends_in_limit else min(LONGEST_HEAD, detail.prose)
+    return [*_cut("", title, room, most), *rows_below_title(record, width, detail)]
 
 
 def rows_below_title(record: ReportedResult, width: int | None, detail: Detail = WHOLE) -> list[str]:
