@@ -2,48 +2,48 @@
 simulator version: 10
 digests:
   python:
-    TestLateMessagesStorm-1: 0a506ed39611a013
-    TestRejoin2B-1: 16ad8dd771733d24
-    TestSnapshotCrashStorm-1: 57e656180ab7863e
-    TestSwarm6-1: 0706b1e7556ddca0
-    TestUnreliableAgree2C-1: 4104420901a9995c
-    TestUnreliableOneKey3A-1: c88778c68e3f10aa
+    TestLateMessagesStorm-1: dfd799fe703a6e03
+    TestRejoin2B-1: e811eb5163e5ad3f
+    TestSnapshotCrashStorm-1: 9c2e3df5609d2ea9
+    TestSwarm6-1: ef884aaa460d871b
+    TestUnreliableAgree2C-1: f8b44d1489e5faa8
+    TestUnreliableOneKey3A-1: 5d7df6b4b214630e
   asyncio:
-    TestRejoin2B-1: 5dffeeed5214ff83
+    TestRejoin2B-1: fe319d08f30a803f
   failure:
-    TestPersist22C-1: 1fb9483e10fce041
+    TestPersist22C-1: 2ce641c1cc746199
   chaos:
-    TestChaos-1: d9a74e42cef7ce7e
-    TestChaos-2: e5a02defc6b51f3e
+    TestChaos-1: d834d8e804f75d6a
+    TestChaos-2: ab15cd6f29e5863b
   harsh chaos:
-    TestChaos-1: 42e4c550f7125120
+    TestChaos-1: 0b5255d5db64360f
   grpc:
-    TestLateMessagesStorm-1: 26edc634ed15d133
-    TestPersist12C-1: b1892b3377bb75e9
-    TestReElection2A-1: 29491cd4367c4ef6
+    TestLateMessagesStorm-1: cd80aa8e9f7281a7
+    TestPersist12C-1: 4b623cfadf6fa412
+    TestReElection2A-1: 9ee7c1f0ba5a0e42
   fastapi:
-    TestLateMessagesStorm-1: 3da9b03a2dd6df17
-    TestPersist12C-1: dcd3fc8c1b25d559
-    TestReElection2A-1: 047e53b290dcea68
+    TestLateMessagesStorm-1: 719604e35cf6dead
+    TestPersist12C-1: b3789c8614d9c12c
+    TestReElection2A-1: 7c27b6c94a0b3b21
   tcp:
-    TestLateMessagesStorm-1: fe5542c7ff6fd3a8
-    TestPersist12C-1: 0d77f4ab9cad3aa7
-    TestReElection2A-1: 0c63f6b5330d3cb8
+    TestLateMessagesStorm-1: 1ba5c5af422f0118
+    TestPersist12C-1: 411b76eb0f2869bc
+    TestReElection2A-1: e990b7e21b63e145
   go:
-    TestCrashAfterEachSave-1: 6390b9ce4495fa23
-    TestLateMessagesStorm-1: 6a4d1924d03fe9dc
-    TestRejoin2B-1: cab8e49e240bfec7
-    TestSnapshotCrashStorm-1: 702efbfccc5f60be
-    TestSwarm6-1: fe79dabb6772df49
-    TestUnreliableAgree2C-1: 23a740322cbf3f28
+    TestCrashAfterEachSave-1: b21980e5e68b48fb
+    TestLateMessagesStorm-1: 670187c52146e591
+    TestRejoin2B-1: 95aae451269eca2f
+    TestSnapshotCrashStorm-1: 770ef35b8f69f332
+    TestSwarm6-1: d9f9bd20455d4cf1
+    TestUnreliableAgree2C-1: acb508c63fccf4dc
   gotest:
-    TestPersist12C-1: e4a5d835fca2fcfa
-    TestReElection2A-1: d7355a3b792cd244
+    TestPersist12C-1: 092300f7d1852dc1
+    TestReElection2A-1: 330b2098858fcfbf
   gotest with pauses:
-    TestManyElections2A-1: 1807869c4e2a75d5
+    TestManyElections2A-1: 28fecf2c1c832d53
   gotest with crashes:
-    TestPersist12C-1: 3e85bc583ed4aed5
+    TestPersist12C-1: f94b000261f460a9
   gotest with delayed RPCs:
-    TestPersist12C-1: 62247af7f0647c3d
+    TestPersist12C-1: a6532ee57b55f5a5
   gotest with slow messages:
-    TestPersist12C-1: 5cc571b3163ef464
+    TestPersist12C-1: 12e09a9f0323af3f
