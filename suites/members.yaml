@@ -2,7 +2,6 @@
 # Changes of members (thesis §4: Ongaro's dissertation). The tests hold for changes of one voter and for joint
 # consensus, in force when appended or when applied. So they seldom say whether a server must accept a change: the
 # oracles judge what it does. A removed server keeps running, and keeps its disk if it is added again.
-# Traces have the line of each step, so the steps of released tests stay in their lines.
 # `leader % 4` is a number, so that `(a + 1) % 4` is another of four voters, and never a spare server.
 
 part: members

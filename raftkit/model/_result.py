@@ -65,7 +65,7 @@ class NotJudged:
     missing: tuple[str, ...] = ()
     language: str = "Python"
     methods: tuple[str, ...] = ()
-    # A grading compares a stored result with that of a new run, and earlier releases have stored no hints.
+    # Hints are only for people, so two results that differ in them have skipped the same checks.
     likely_names: tuple[tuple[str, str], ...] = field(default=(), compare=False)
     wrong_types: tuple[str, ...] = field(default=(), compare=False)
 
