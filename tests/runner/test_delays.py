@@ -21,9 +21,9 @@ WRITES_A_LOG = """
             file.write("starting\\n")
         super().__init__(*args, **options)
 """
-CRASHES_ALONE = """
-    def __init__(self, peers, *args, **options):
-        self.neighbour = peers[1]
+NEEDS_PEER = """
+    def __init__(self, peers, *args, **options):  # read_index is still to come
+        self.neighbour = peers[{}]
         super().__init__(peers, *args, **options)
 """
 CRASHES_WHILE_LEARNING = """
@@ -123,13 +123,19 @@ def test_a_log_file_hides_no_optional_part(tmp_path, capsys):
 
 @pytest.mark.slow
 def test_a_crash_before_the_answer_is_named_and_hides_no_part(tmp_path, capsys):
-    parts = offered_parts(write_raft(tmp_path, "complete", CRASHES_ALONE), RunMode())
+    parts = offered_parts(write_raft(tmp_path, "complete", NEEDS_PEER.format(4)), RunMode())
     assert parts is None
     assert "IndexError" in capsys.readouterr().err
     every = [
         test for name in ("reads", "members") for test in load_suite(suites_dir() / f"{name}.yaml").tests
     ]
     assert {test.id for test in optional_tests(parts)} == {test.id for test in every}
+
+
+@pytest.mark.slow
+def test_a_raft_that_cannot_run_alone_gets_no_test_of_a_part_that_it_lacks(tmp_path, capsys):
+    parts = offered_parts(write_raft(tmp_path, "reference", NEEDS_PEER.format(1)), RunMode())
+    assert (optional_tests(parts), capsys.readouterr().err) == ([], "")
 
 
 @pytest.mark.slow

@@ -28,7 +28,8 @@ _DECLARATION = re.compile(rb"parts")
 """``parts: ["reads"]``: a program must write this key of the protocol to declare any."""
 _FOLDER = re.compile(rb"(?s)raftkit\.contract\.(?:async_)?adapter\b.*\bself\.folder\b(?! *=[^=])")
 """``Store(self.folder)``, below the import of a base class for adapters."""
-_ONLY_START = "{part: parts, tests: {TestParts: {servers: 1, needs: [reads], steps: [sleep: 1ms]}}}"
+_ONLY_START = "{part: parts, tests: {TestParts: {servers: 3, needs: [reads], steps: [sleep: 1ms]}}}"
+"""It has as many servers as most tests, because a Raft without optional parts need not work alone."""
 
 
 def offered_parts(implementation: str, mode: RunMode) -> OptionalParts | None:
@@ -92,12 +93,12 @@ def _ask_a_server(spec: str, mode: RunMode) -> OptionalParts | None:
             mode=RunMode(isolate=mode.isolate, delays=False),
             trace_file=str(trace),
         )
-        result = child.run(request, RunInfo(part="", title="", servers=1))
+        result = child.run(request, RunInfo(part="", title="", servers=3))
         events = read_trace(trace) if trace.exists() else ()
         declared = next((event.parts for event in events if type(event) is PartsDeclared), None)
     if declared is None or result.verdict is Verdict.CRASHED:
         reason = sanitize_line(result.reason)
-        print_error(f"warning: the run with one server that asks for optional parts failed: {reason}")
+        print_error(f"warning: the extra run that asks for optional parts failed: {reason}")
     if declared is None:
         print_error("  so raftkit assumes that this Raft may have reads and membership changes")
     return declared
