@@ -142,7 +142,7 @@ def diff(
         print_text(line)
     if "schedule" in parting.chosen:
         print_text(
-            "these runs have different simulator versions, so even the same seed gives different events"
+            "these runs have different simulator versions, so even the same seed may give different events"
         )
     elif parting.chosen.keys() & {"test", "seed", "servers"}:
         print_text(

@@ -15,6 +15,8 @@ import msgspec
 from raftkit.trace import _events as events
 from raftkit.trace._events import Event
 
+QUOTES_VALUES = "ContractBroken"
+"""Only the summary of this kind of failure has the wrong value. So a comparison reads it, although no digest does."""
 _CRASHES_IN_OUR_WORDS = ("OutsideWorld", "ProcessDied")
 """The variant of any other crash is the implementation's own message."""
 
@@ -58,6 +60,13 @@ def without_prose(event: Event) -> object:
     """Return what counts of an event: the event itself, or its values that are no prose."""
     facts = FACTS.get(type(event))
     return event if facts is None else facts(event)
+
+
+def are_alike(first: Event, second: Event) -> bool:
+    """Whether two events differ at most in words for people."""
+    if type(first) is type(second) is events.Raised and first.kind == QUOTES_VALUES:
+        return first == second
+    return without_prose(first) == without_prose(second)
 
 
 def lines_without_prose(lines: bytes) -> bytes:

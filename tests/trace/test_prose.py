@@ -7,10 +7,11 @@ import msgspec
 import pytest
 
 from raftkit import trace as events
-from raftkit.model import Limits, RunMode, Verdict
+from raftkit.model import Failure, Limits, Result, RunMode, Verdict
 from raftkit.report.trace_diff import compare
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
+from raftkit.runs.past.replay import first_difference
 from raftkit.suite.steps.variables import Sleep
 from raftkit.trace import Trace, read_trace
 from raftkit.trace._events import EVENTS
@@ -135,3 +136,32 @@ def test_rewording_a_summary_a_warning_and_a_step_changes_no_digest(tmp_path, mo
     assert "take a nap" in [event.text for event in now if type(event) is events.StepBegan]
     assert (now[-1].failure_kind, now[-1].variant) == (second.failure.kind, second.failure.variant)
     assert now[-1].reason == second.reason != first.reason
+
+
+def test_two_wrong_values_have_one_digest_but_are_different_runs(tmp_path):
+    first, second = tmp_path / "first", tmp_path / "second"
+    digest = write(first, [events.Raised(1, 0, "ContractBroken", "get_state() returned None")])
+    assert write(second, [events.Raised(1, 0, "ContractBroken", "get_state() returned 3")]) == digest
+    failure = Failure(kind="ContractBroken", summary="")
+    now = Result(
+        id="T",
+        part="",
+        title="",
+        verdict=Verdict.FAILED,
+        seed=1,
+        failure=failure,
+        trace_digest=digest,
+        trace_file=str(second),
+    )
+    assert first_difference(first, digest, now) is not None
+    assert first_difference(second, digest, now) is None
+
+
+def test_the_messages_of_two_crashes_count_in_old_traces_too(tmp_path):
+    def old_trace(name, message):
+        began = events.TestBegan(0, 1, "T", "2A", 1, 3, "reliable", "plain", schedule=9)
+        write(tmp_path / name, [began, events.TestEnded(1, "crashed", f"Panic: {message}")])
+        return tmp_path / name
+
+    assert compare(old_trace("a", 'a "log"'), old_trace("b", "a term")) is not None
+    assert compare(old_trace("a", 'a "log"'), old_trace("b", 'a "log"')) is None

@@ -15,7 +15,7 @@ from typing import Any
 
 from raftkit.report.trace_diff.describe import TraceContext
 from raftkit.trace import Event, Logged, TestBegan, TraceReader, name_of, open_lines
-from raftkit.trace.prose import without_prose
+from raftkit.trace.prose import are_alike
 
 COMMON_SHOWN = 6
 """Events before the parting."""
@@ -117,7 +117,7 @@ class _Comparison:
     def _is_alike(self, first: Event | None, second: Event | None) -> bool:
         if first is None or second is None:
             return False
-        if without_prose(first) == without_prose(second):
+        if are_alike(first, second):
             return True
         match first, second:
             case TestBegan(), TestBegan():

@@ -18,6 +18,7 @@ from raftkit.stored.failure import read_failure
 from raftkit.stored.recipe import upgrade_command, upgrade_recipe
 from raftkit.support.paths import RESULT_FILE
 from raftkit.support.run_names import command_from_here
+from raftkit.support.text import without_numbers
 
 SUITE_COPY = "suite.yaml"
 """The suite's text as it was, in the failure's folder."""
@@ -85,7 +86,11 @@ class SavedFailure(msgspec.Struct, kw_only=True):
         """Whether another run has the same verdict, and the same kind of failure."""
         if result.failure is None or result.verdict.is_fine:
             return False
-        return (result.verdict.value, result.failure.kind) == (self.verdict, self.kind)
+        if (result.verdict.value, result.failure.kind) != (self.verdict, self.kind):
+            return False
+        # All complaints of the course's tester have this kind. Early releases have stored no variant.
+        complaint = str((self.stored_failure or {}).get("variant", "")) if self.kind == "TestFailed" else ""
+        return not complaint or without_numbers(complaint) == without_numbers(result.failure.variant)
 
 
 def _go_version(spec: str) -> str:

@@ -29,6 +29,7 @@ from raftkit.runs.past.history import SavedRun
 from raftkit.support.paths import TRACE_FILE, relative_path
 from raftkit.support.run_names import current_folder, run_argument
 from raftkit.trace import TestEnded
+from raftkit.trace.prose import QUOTES_VALUES
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -315,7 +316,8 @@ def first_difference(trace: Path, digest: str, now: Result) -> FirstDifference |
     A test that was ended from outside (it hung, it used too much memory) has no digest. It ended at a
     moment of real time, so that only what both traces have can be compared.
     """
-    if digest and digest == now.trace_digest:
+    quotes_values = now.failure is not None and now.failure.kind == QUOTES_VALUES
+    if digest and digest == now.trace_digest and not quotes_values:
         return None
     parting = compare(trace, now.trace_file)
     was_cut = not (digest and now.trace_digest)
