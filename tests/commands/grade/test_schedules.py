@@ -156,6 +156,17 @@ def test_a_finished_grading_takes_decisions_and_gives_them_back(course, rubric):
     assert book.students[1].tests[0].runs[0].repeat.endswith(" --schedule=8")
 
 
+def test_points_for_a_test_are_given_back_although_they_were_hidden_by_a_total(course):
+    course.grade_long_ago()
+    for decision, expected in [
+        ("bob: {tests: {TestWaits: 7}}", 7),
+        ("bob: {tests: {TestWaits: 7}, points: 3}", 3),
+        ("", 5),
+    ]:
+        decide(decision)
+        assert (course.grade("--resume"), points()["bob"]) == (set(), expected)
+
+
 def test_it_needs_no_isolation(course, monkeypatch):
     course.grade_long_ago()
     monkeypatch.setattr(session, "isolation_level", None)

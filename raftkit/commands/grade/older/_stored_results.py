@@ -290,7 +290,10 @@ def _is_free_of_old_decisions(
     # The grade says only how many tests have points by hand. They are among those whose runs earn something else.
     earned = {test.name: test.points for test in counted.tests}
     differing = {test.name for test in stored.tests if test.points != earned.get(test.name)}
-    return all(
-        len(differing & decisions.of(person.key).tests.keys()) >= stored.tests_by_hand
-        for person in one.submission.people
-    )
+    for person in one.submission.people:
+        decision = decisions.of(person.key)
+        # A total by hand sets no test's points, and the next gradebook would no longer say that some are by hand.
+        set_again = decision.tests.keys() if decision.points is None else set()
+        if len(differing & set_again) < stored.tests_by_hand:
+            return False
+    return True
