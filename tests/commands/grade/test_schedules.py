@@ -237,6 +237,14 @@ def test_shares_of_one_version_are_joined_without_runs(course):
     assert contents("out/evidence/bob") == contents("theirs/evidence/bob")
 
 
+def test_an_empty_share_is_joined_too(course):
+    rubric = "seeds: 2\nparts: {TestInitialElection2A: 10}"
+    course.grade_long_ago(rubric=rubric, out="all")
+    course.grade_long_ago("--share", "3/3", rubric=rubric, out="mine")
+    assert course.grade("--join", "mine", "--join", "all", rubric=rubric) == set()
+    assert points() == {"ada": 10, "bob": 5}
+
+
 # -- With runs
 
 

@@ -80,9 +80,9 @@ def rubric_for(results: Sequence[StoredResults], rubric: Rubric, file: Path) -> 
     book = results[0].book
     if rubric.schedule not in (None, book.schedule):
         raise RunsNeeded(f"the stored runs are from simulator version {book.schedule}")
-    graded = {test.name for grade in book.students for test in grade.tests}
+    graded = {test.name for each in results for grade in each.book.students for test in grade.tests}
     known = [test.test.id for test in rubric.tests if test.test.name in graded]
-    if book.rubric_digest == rubric.digest and len(known) < len(rubric.tests):
+    if book.rubric_digest == rubric.digest and 0 < len(known) < len(rubric.tests):
         return load_rubric(file, known)
     return rubric
 
