@@ -175,14 +175,16 @@ def test_it_needs_no_isolation(course, monkeypatch):
     assert read_gradebook(Path("out")).isolation == "trusted"
 
 
-def test_a_stored_grade_stays_where_todays_rules_give_another(course):
+@pytest.mark.parametrize("rubric", [RUBRIC, PINNED], ids=["unchanged", "newly_pinned"])
+def test_a_stored_grade_stays_where_todays_rules_give_another(course, rubric):
     course.grade_long_ago()
     book = json.loads(Path("out/grades.json").read_text())
     bob = book["students"][1]
     bob["points"] = bob["parts"][0]["points"] = bob["tests"][0]["points"] = 6
     Path("out/grades.json").write_text(json.dumps(book))
     decide("bob: {minus: 2}")
-    assert (course.grade("--resume"), points()) == (set(), {"ada": 10, "bob": 4})
+    for _ in range(2):
+        assert (course.grade("--resume", rubric=rubric), points()) == (set(), {"ada": 10, "bob": 4})
 
 
 def test_a_test_that_raftkits_suite_has_gained_is_not_missed(course, monkeypatch):

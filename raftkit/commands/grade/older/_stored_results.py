@@ -1,5 +1,7 @@
 """The folder of one finished grading: which of today's submissions it has graded, and what their runs have earned."""
 
+import hashlib
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from fractions import Fraction
@@ -25,6 +27,8 @@ from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.runner.repeating.one_version import with_one_version
 from raftkit.suite import suites_dir
 from raftkit.support.paths import relative_path
+
+_SCHEDULE_LINE = re.compile(rb"(?m)^schedule:.*\n?")
 
 ByApart = dict[bool | None, StudentGrade]
 """What a submission has earned before any deduction, by the decision's ``apart``."""
@@ -72,19 +76,22 @@ def stored_results_in(folders: Sequence[Path]) -> list[StoredResults]:
 
 
 def rubric_for(results: Sequence[StoredResults], rubric: Rubric, file: Path) -> Rubric:
-    """Return the rubric with the tests that it had for these results: raftkit's suites may have gained some.
+    """Return the rubric as it was for these results, if it has only gained ``schedule``, or tests of raftkit's suites.
 
     Raises:
         RunsNeeded: It asks for another simulator version.
     """
     book = results[0].book
     if rubric.schedule not in (None, book.schedule):
-        raise RunsNeeded(f"the stored runs are from simulator version {book.schedule}")
+        raise RunsNeeded(f"the rubric asks for version {rubric.schedule}")
+    unpinned = hashlib.sha256(_SCHEDULE_LINE.sub(b"", file.read_bytes())).hexdigest()
+    if book.rubric_digest not in (rubric.digest, unpinned):
+        return rubric
     graded = {test.name for each in results for grade in each.book.students for test in grade.tests}
     known = [test.test.id for test in rubric.tests if test.test.name in graded]
-    if book.rubric_digest == rubric.digest and 0 < len(known) < len(rubric.tests):
-        return load_rubric(file, known)
-    return rubric
+    if 0 < len(known) < len(rubric.tests):
+        rubric = load_rubric(file, known)
+    return replace(rubric, digest=book.rubric_digest)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
