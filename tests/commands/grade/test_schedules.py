@@ -4,17 +4,18 @@ The results here are today's with another number. ``tests/end_to_end/stored`` ha
 """
 
 import json
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from grade_fakes import FakePool, graded, hand_in_texts
+from grade_fakes import END, FakePool, graded, hand_in_texts
 from typer.testing import CliRunner
 
 from raftkit.cli import app
-from raftkit.commands.grade import GradeError, gradescope_autograder, read_gradebook, session
+from raftkit.commands.grade import GradeError, gradescope_autograder, grading, read_gradebook, session
 from raftkit.commands.grade.rubric import reader
 from raftkit.errors import RaftkitError, SuiteError
-from raftkit.model import CHECKS, SIMULATOR_VERSION
+from raftkit.model import CHECKS, MACHINE_FAULT, SIMULATOR_VERSION, Verdict
 
 RUBRIC = "seeds: 2\nparts: {own: {suite: own.yaml, points: 10}}\n"
 SUITE = "part: own\ntests:\n  TestWaits: {title: waits, servers: 3, steps: [{sleep: 1s}]}\n"
@@ -282,6 +283,25 @@ def test_if_runs_are_needed_all_are_repeated_unless_the_rubric_forbids_it(course
     del before[Path(".lock")]
     assert contents("out/simulator-8") == before
     assert course.grade("--resume", *options, rubric=rubric) == set()
+
+
+@pytest.mark.parametrize("fault", ["full disk", "no Go"])
+def test_the_advice_after_a_fault_of_the_machine_leads_to_a_grade(course, monkeypatch, fault):
+    def without_go(one, trust_go):
+        return replace(one, unreadable="no Go") if one.submission.key == "bob" else one
+
+    rubric = RUBRIC.replace("seeds: 2", "seeds: 1")
+    with monkeypatch.context() as patch:
+        if fault == "no Go":
+            patch.setattr(grading, "with_go_checked", without_go)
+        else:
+            patch.setitem(END, "fails", (Verdict.ERROR, MACHINE_FAULT, fault))
+        course.grade_long_ago(rubric=rubric)
+    assert (course.grade("--resume", rubric=rubric), points()["bob"]) == (set(), None)
+    (question,) = (each for each in read_gradebook(Path("out")).to_decide if each.topic == "no-grade")
+    assert "--resume --again grades everybody again" in question.text
+    assert fault in " ".join([question.text, *question.details])
+    assert (course.grade("--resume", "--again", rubric=rubric), points()["bob"]) == (EVERYBODY, 0)
 
 
 def test_todays_version_in_the_rubric_repeats_all_runs(course):

@@ -137,6 +137,7 @@ class FinishedGrading:
             suspicions={key: earned[None].suspicions for key, earned in self._earned.items()},
             grades={grade.key: grade for grade in students},
             is_complete=True,
+            is_older=True,
         )
         books = [grader.results.book for grader in self._graders]
         isolation = TRUSTED if any(book.isolation == TRUSTED for book in books) else first.book.isolation

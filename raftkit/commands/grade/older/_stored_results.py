@@ -28,6 +28,7 @@ from raftkit.runner.repeating.one_version import with_one_version
 from raftkit.suite import suites_dir
 from raftkit.support.paths import relative_path
 
+_AGAIN = "--again asks for new runs"
 _SCHEDULE_LINE = re.compile(rb"(?m)^schedule:.*\n?")
 
 ByApart = dict[bool | None, StudentGrade]
@@ -189,6 +190,7 @@ class StoredGrader:
                 implementation=stored.implementation or one.implementation,
                 refused=stored.refused,
                 found=stored.found,
+                unreadable=stored.unreadable,
                 candidates=one.candidates if stored.refused else (),
             )
         in_journal = self.find_runs(one, [one.digest])
@@ -217,6 +219,13 @@ class StoredGrader:
         grader = Grader(rubric, runs, work.run_folder, self._mode, decisions)
         for line in self._counted_lines(grader, runs, prepared):
             self._require_no_repeat(line, runs)
+        if (
+            self._options.again
+            and stored
+            and stored.digest
+            and (stored.unreadable or stored.messages_not_checked)
+        ):
+            raise RunsNeeded(_AGAIN)  # no line of the journal shows these
 
         counted = grader.by_apart(prepared)
         has_same_rules = self._has_same_rubric and total_ns == self._rubric.total_ns
@@ -249,7 +258,7 @@ class StoredGrader:
         if line.test and (change := line.changed_terms(terms)):
             raise RunsNeeded(f"some runs were made {change}")
         if self._options.again and line.is_repeated(again=True):
-            raise RunsNeeded("--again asks for new runs")
+            raise RunsNeeded(_AGAIN)
         if runs.awaits_sample(line):
             raise RunsNeeded("--audit asks for a larger sample")
 

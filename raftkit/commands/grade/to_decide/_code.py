@@ -41,9 +41,8 @@ def skipped_checks(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     if grade and grade.blind_checks:
         texts.append(f"these checks skipped data that raftkit cannot read: {', '.join(grade.blind_checks)}")
     if grade and grade.messages_not_checked and facts.is_complete:
-        texts.append(
-            f"the submission's messages were not checked (--resume tries again): {grade.messages_not_checked}"
-        )
+        advice = facts.retry("--resume tries again")
+        texts.append(f"the submission's messages were not checked ({advice}): {grade.messages_not_checked}")
     if texts:
         otherwise = "the passes count, although they may hide a bug or cheating"
         yield from facts.ask(Topic.CHECKS, facts.undecided(one), *texts, otherwise=otherwise)

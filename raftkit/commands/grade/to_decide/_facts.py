@@ -52,6 +52,7 @@ class ClassFacts:
         other_rafts: By the same keys, their further Rafts, each with its grade if it has been tried.
         earned: Takes a submission's key, the Raft that a decision chooses, and a rubric. Returns what the runs earn
             before any deduction, by the decision's ``apart``; nothing if they have not been made.
+        is_older: Whether the runs are from an earlier simulator version, so that ``--resume`` alone repeats none.
     """
 
     rubric: Rubric
@@ -67,6 +68,11 @@ class ClassFacts:
     unchanged: Collection[str] = ()
     other_rafts: Mapping[str, Mapping[str, StudentGrade | None]] = field(default_factory=dict)
     earned: Callable[[str, str, Rubric], Mapping[bool | None, StudentGrade]] = lambda *_: {}
+    is_older: bool = False
+
+    def retry(self, advice: str) -> str:
+        """Return this advice on how to repeat a few runs, unless that takes new runs for everybody."""
+        return "--resume --again grades everybody again, with a new simulator" if self.is_older else advice
 
     @cached_property
     def by_key(self) -> dict[str, UnpackedSubmission]:

@@ -16,6 +16,7 @@ from raftkit.support.text import pluralize
 
 LEFT_OUT = "the import files leave the student out"
 BY_HAND = ("points: 0", "set the points by hand (you can edit the number)")
+_AGAIN = "--resume --again repeats the runs that have no verdict"
 
 
 def no_grade(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
@@ -30,7 +31,7 @@ def no_grade(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     elif grade:
         people = [person for person in people if facts.grades[person.key].points is None]
     if one.unreadable:
-        text = f"{one.unreadable}; fix this problem, then rerun with --resume"
+        text = f"{one.unreadable}; fix this problem, then {facts.retry('rerun with --resume')}"
         yield from facts.ask(Topic.NO_GRADE, people, text, otherwise=LEFT_OUT, offers=[BY_HAND])
     elif text := grade.why_refused if grade else refusal_line(one.refused, one.found):
         details = [*(f"left out: {name}" for name in one.left_out), grade.not_used_note if grade else ""]
@@ -109,9 +110,9 @@ def _open_tests(facts: ClassFacts, people: list[Person], grade: StudentGrade) ->
     if not (tests := [test for test in grade.tests if test.points is None and test.name not in withheld]):
         return
     if grade.has_machine_fault:
-        advice = "fix the problem with the machine, then rerun with --resume"
+        advice = f"fix the problem with the machine, then {facts.retry('rerun with --resume')}"
     elif grade.unjudged:
-        advice = "--resume --again repeats the runs that have no verdict"
+        advice = facts.retry(_AGAIN)
     else:
         advice = "too few runs reached the situation that the test checks"
     none = ", ".join(f"{yaml_text(test.name)}: 0" for test in tests)
@@ -134,7 +135,7 @@ def doubtful_runs(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
         if doubts := _doubts(
             [test for test in grade.tests if test.points is not None and test.name not in by_hand]
         ):
-            advice = "--resume --again repeats the runs that have no verdict" if grade.unjudged else ""
+            advice = facts.retry(_AGAIN) if grade.unjudged else ""
             otherwise = "runs without a verdict are ignored, and the other runs listed here count as failed"
             yield from facts.ask(Topic.RUNS, people, *[*doubts, advice], otherwise=otherwise)
 
