@@ -14,7 +14,7 @@ from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.child.harness_use import HarnessUse
 from raftkit.runner.child.watchdog import LimitHit, Watchdog
 from raftkit.runner.deciding_run import run_and_explain
-from raftkit.runner.setup.assemble import run_unjudged
+from raftkit.runner.setup.assemble import EarlyEnd, run_unjudged
 from raftkit.runner.side_runs import learn_fields
 from raftkit.support.paths import impls_dir
 from raftkit.support.processes.abnormal_exit import limit_failure
@@ -115,8 +115,8 @@ def test_the_limits_of_a_test_neither_count_nor_end_the_learning_run(tmp_path, i
 
 @pytest.mark.slow
 def test_a_learning_run_that_a_real_limit_has_ended_is_always_reported(tmp_path, monkeypatch):
-    observe = learn_fields.observe
-    monkeypatch.setattr(learn_fields, "observe", lambda *given: (observe(*given)[0], "CpuLimit: too much"))
+    observe, cut_short = learn_fields.observe, EarlyEnd("CpuLimit", "CpuLimit: too much")
+    monkeypatch.setattr(learn_fields, "observe", lambda *given: (observe(*given)[0], cut_short))
     monkeypatch.setattr(learn_fields, "_learned", {})
 
     result = run_and_explain(request_for(tmp_path, with_unknown_names(REFERENCE), Limits()))

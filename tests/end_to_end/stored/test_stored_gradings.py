@@ -119,7 +119,6 @@ def test_a_finished_grading_by_the_courses_tests_keeps_its_evidence(said):
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("same_go")
-@pytest.mark.sweep(by=[lambda release: release in ("v1", "v2")])
 @pytest.mark.parametrize("release", [f"v{number}" for number in RELEASES])
 def test_an_unfinished_grading_is_repeated_with_its_decisions(raftkit, release):
     before = read_gradebook(Path("grades"))
