@@ -189,11 +189,11 @@ def test_a_restarted_leader_may_commit_by_the_voters_before_a_change_that_it_had
 
 
 @pytest.mark.slow
-def test_an_older_snapshot_on_the_disk_gets_a_remark_that_changes_no_trace(tmp_path):
+def test_an_older_snapshot_on_the_disk_gets_a_remark_in_the_trace(tmp_path):
     bug, trace = impls_dir() / "mutants/saves_a_late_snapshot.py", tmp_path / "trace.jsonl"
     results = (run(bug, test, trace=trace) for test in storms("swarm", "TestAimedSnapshots"))
     assert next(each.remarks[0].kind for each in results if each.remarks) == "OlderSnapshotSaved"
-    assert not of(read_trace(trace), Warned)
+    assert len(of(read_trace(trace), Warned)) == 1
 
 
 AGREE = "{agree: {command: random, servers: all, retry: true}}"

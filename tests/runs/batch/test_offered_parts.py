@@ -22,7 +22,7 @@ def test_a_server_tells_what_its_class_inherits(tmp_path):
     parts = offered_parts(str(impls_dir() / "sound" / "reads_with_a_lease.py"), USUAL_MODE)
     assert (parts.lease_drift_ppm, parts.has_learners) == (100_000, True)
     (tmp_path / "raft.py").write_text("class Raft:\n    def read_index(self): oh no")
-    assert offered_parts(str(tmp_path / "raft.py"), USUAL_MODE) == OptionalParts()
+    assert offered_parts(str(tmp_path / "raft.py"), USUAL_MODE) is None
 
 
 def test_only_the_tests_that_fit_are_added():

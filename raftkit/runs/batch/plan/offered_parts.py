@@ -36,7 +36,7 @@ def offered_parts(implementation: str, mode: RunMode) -> OptionalParts | None:
     """Return what a Raft declares; None if it has failed before it could, so that it may have any part.
 
     Only a running server can tell. To save that start, a Raft whose files name no optional method is not asked.
-    One that cannot be loaded declares nothing: its first test says why.
+    One that cannot be plugged in declares nothing: its first test says why.
     """
     with suppress(ContractError, OSError):
         location = locate(implementation, impls=impls_dir())
