@@ -52,7 +52,7 @@ COMMANDS = [
     ("new --tutorial --python lesson", 0, "docs tutorial"),
     ("docs", 0, "Go labs"),
     ("docs readme", 0, "# raftkit"),
-    ("docs go#test-harder", 0, "## Test harder"),
+    ("docs go-student#test-harder", 0, "## Test harder"),
     ("docs go#editions", 0, "## Editions"),
     ("doctor", 0, "{installed}"),
     ("runs", 0, "FAIL"),

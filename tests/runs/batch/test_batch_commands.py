@@ -263,7 +263,7 @@ def test_with_resume_each_option_that_would_change_the_runs_is_refused(batch):
     batch.run("-n 1 -o out", 0)
     for option in get_command(app).commands[batch.command].params:
         name = max(option.opts, key=len)
-        if name.startswith("-") and name not in FOLLOWED.split():
+        if name.startswith("-") and name not in (*FOLLOWED.split(), "--schedule"):  # that is a guard
             refusal = batch.resume(f"out -n 2 {name} {'' if option.is_flag else values.get(name, 3)}", 4)
             assert name in refusal
             assert "--resume" in refusal or name == "--seeds"
