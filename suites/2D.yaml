@@ -107,6 +107,7 @@ tests:
     cost: 5
     must_happen: [snapshot_taken, restarted_with_snapshot]
     steps:
+      - agree: {command: random, servers: all, retry: true}
       - repeat: 5
         steps:
           - repeat: 5..14

@@ -79,6 +79,7 @@ func (cfg *config) checkSizes() {
 func TestSnapshotAllCrash2D(t *testing.T) {
 	cfg := makeConfig(t, "crash and restart all servers", 3, withSnapshots)
 	defer cfg.cleanup()
+	cfg.agree(random(), cfg.n, true)
 	for round := 0; round < 5; round++ {
 		for i := 5 + rand.Intn(10); i > 0; i-- {
 			cfg.agree(random(), cfg.n, true)
