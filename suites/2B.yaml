@@ -338,3 +338,8 @@ other_sizes:
 
       - connect: leader2
       - agree: {command: 105, servers: all, retry: true}
+
+# For the Go labs of these years.
+editions:
+  2016..2018:
+    TestBasicAgree2B: {servers: 5}

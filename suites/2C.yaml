@@ -33,7 +33,7 @@ shared:
 
       - sleep: election_timeout
       - agree: {command: random, servers: all, retry: true, save: last}
-      - check_log_holds: {commands: acknowledged, up_to: last}
+      - check_log_holds: {commands: acknowledged, up_to: last, only_numbers: true}
 
 tests:
   TestPersist12C:
@@ -245,3 +245,49 @@ other_sizes:
 
       - restart: crashed
       - agree: {command: 104, servers: all, retry: true}
+
+# For the Go labs of these years: servers crash where older tests only cut them off.
+editions:
+  2025..2026:
+    TestPersist12C:
+      must_happen: [leader_crashed, restarted_with_state]
+      steps:
+        - agree: {command: 11, servers: all, retry: true}
+        - crash: all
+        - restart: all
+        - agree: {command: 12, servers: all, retry: true}
+
+        - check_one_leader: {save: leader}
+        - restart: leader
+        - agree: {command: 13, servers: all, retry: true}
+
+        - check_one_leader: {save: leader2}
+        - crash: leader2
+        - agree: {command: 14, servers: n - 1, retry: true}
+        - restart: leader2
+        - wait_committed: {index: 4, servers: all}
+
+        - check_one_leader: {save: leader3}
+        - crash: leader3 + 1
+        - agree: {command: 15, servers: n - 1, retry: true}
+        - restart: leader3 + 1
+        - agree: {command: 16, servers: all, retry: true}
+
+    TestPersist22C:
+      must_happen: [restarted_with_state]
+      steps:
+        - repeat: 5
+          as: round
+          steps:
+            - agree: {command: 11 + 3 * round, servers: all, retry: true}
+            - check_one_leader: {save: leader}
+            - crash: [leader + 1, leader + 2]
+            - agree: {command: 12 + 3 * round, servers: n - 2, retry: true}
+
+            - crash: [leader, leader + 3, leader + 4]
+            - restart: [leader + 1, leader + 2]
+            - sleep: election_timeout
+            - restart: leader + 3
+            - agree: {command: 13 + 3 * round, servers: n - 2, retry: true}
+            - restart: [leader + 4, leader]
+        - agree: {command: 1000, servers: all, retry: true}

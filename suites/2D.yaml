@@ -36,6 +36,32 @@ shared:
               - agree: {command: random, servers: all, retry: true}
               - check_one_leader: {save: leader}
 
+  # In 2021, each round has eleven commands, and never waits for the third server.
+  snapshots_2021:
+    parameters: [disconnects, crashes]
+    steps:
+      - agree: {command: random, servers: all, retry: true}
+      - check_one_leader: {save: leader}
+      - repeat: 30
+        as: round
+        steps:
+          - let: {victim: leader + 1, sender: leader}
+          - {if: round % 3 == 1, steps: [{let: {victim: leader, sender: leader + 1}}]}
+          - {if: disconnects, steps: [{disconnect: victim}]}
+          - {if: crashes, steps: [{crash: victim}]}
+          - {if: disconnects or crashes, steps: [{agree: {command: random, servers: n - 1, retry: true}}]}
+
+          - start: {server: sender, command: random, times: 11}
+          - agree: {command: random, servers: n - 1, retry: true}
+          - check_saved_state: {bytes_below: 2000}
+
+          - {if: disconnects, steps: [{connect: victim}]}
+          - {if: crashes, steps: [{restart: victim}]}
+          - if: disconnects or crashes
+            steps:
+              - agree: {command: random, servers: all, retry: true}
+              - check_one_leader: {save: leader}
+
   crash_and_restart_all:
     steps:
       - crash: all
@@ -138,3 +164,15 @@ tests:
 
       # and would miss it now
       - agree: {command: random, servers: all, retry: true}
+
+# For the Go labs of these years.
+editions:
+  2021:
+    TestSnapshotBasic2D: {steps: [{use: snapshots_2021, with: {disconnects: false, crashes: false}}]}
+    TestSnapshotInstall2D: {steps: [{use: snapshots_2021, with: {disconnects: true, crashes: false}}]}
+    TestSnapshotInstallUnreliable2D: {steps: [{use: snapshots_2021, with: {disconnects: true, crashes: false}}]}
+    TestSnapshotInstallCrash2D: {steps: [{use: snapshots_2021, with: {disconnects: false, crashes: true}}]}
+    TestSnapshotInstallUnCrash2D: {steps: [{use: snapshots_2021, with: {disconnects: false, crashes: true}}]}
+  2025..2026:
+    TestSnapshotAllCrash2D: {network: unreliable}
+    TestSnapshotInit2D: {network: unreliable}

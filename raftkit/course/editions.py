@@ -3,18 +3,20 @@
 Labs mix editions and lack files. So a search for a folder or a file tries the names of all rows.
 
 Until 2018, and at CMU, the handout lets goroutines run on after ``Kill`` or ``Stop``, so such labs get no warning for
-that. For 2016 and 2017, a test always submits a command again if it was not committed, as the tester did then.
+that. ``testers.py`` says what the tester of each edition does.
 
 A lab is of 2016 or 2017 if ``ApplyMsg`` has ``Index`` and no ``CommandValid``. It is of 2018 if its tester has no
 snapshots (without a tester: if ``ApplyMsg`` and ``Raft`` have none), and of 2020 if it also has ``bytesTotal`` or
 imports ``../labrpc``. It is of 2021 if its tester reads snapshots but has no ``ingestSnap`` (without a tester: if
-``CondInstallSnapshot`` does more than return true). Any other lab is of 2022 or later.
+``CondInstallSnapshot`` does more than return true). Any other lab is of 2022 if its tester calls
+``CondInstallSnapshot`` (without a tester: if ``Raft`` has it), and else of 2023 or later.
 """
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+from raftkit.course import testers
 from raftkit.course.forks import fork_of
 from raftkit.course.go.marks import Marks
 from raftkit.course.go.reader import WITHOUT_GO, GoReader
@@ -39,6 +41,7 @@ class Edition:
     Attributes:
         year: The first year of MIT's course that has this shape.
         fits: Whether a lab has its marks. A lab belongs to the newest edition that fits.
+        tester: How its tester calls a Raft, and what that accepts.
         folders: The folders of its labs and its own packages, by names that all editions share.
         tester_files: Files in the folders of its labs that belong to its tester, as patterns.
         tester_declarations: What only these files declare. Students rename files, and seldom these.
@@ -60,6 +63,7 @@ class Edition:
 
     year: int = 2022
     fits: Callable[[Marks], bool] = field(default=bool, compare=False, repr=False)
+    tester: testers.Tester = field(default=testers.OWN_TESTER, repr=False)
     folders: Mapping[str, str] = field(default_factory=dict, compare=False, repr=False)
     tester_files: tuple[str, ...] = field(default=(r"[a-z]+/(?:config|persister)\.go",), repr=False)
     tester_declarations: tuple[str, ...] = field(default=("make_config", "config.start1"), repr=False)
@@ -77,62 +81,33 @@ class Edition:
     cluster_size: int | None = None
     saves: bool | None = None
 
-    @property
-    def counts_bytes(self) -> bool:
-        """Whether its tests limit the bytes in RPCs."""
-        return self.year >= 2020
-
-    @property
-    def has_atomic_save(self) -> bool:
-        """Whether its Persister can save the state and the snapshot in one call."""
-        return self.year >= 2018
-
-    @property
-    def allows_term_zero(self) -> bool:
-        """Whether its tests accept a first leader in term 0."""
-        return self.year < 2020 or self.is_app
-
-    @property
-    def always_retries(self) -> bool:
-        """Whether its tester offers every command again that is not committed within two seconds."""
-        return self.year < 2018
-
-    @property
-    def allows_loose_applies(self) -> bool:
-        """Whether its tester accepts a command twice, and a restarted server that does not apply its log again."""
-        return self.year <= 2021
-
-    @property
-    def has_server_processes(self) -> bool:
-        """Whether its tester runs each server in a process of its own."""
-        return self.year >= 2026
-
 
 # Each row says what has changed since the row before.
 # fmt: off
-_2016 = Edition(year=2016, part_names=_parts(None), allows_loops_after_kill=True,
+_2016 = Edition(year=2016, tester=testers.TESTER_2016, part_names=_parts(None), allows_loops_after_kill=True,
                 folders=_folders("raft", "kvraft", "shardmaster", "shardkv", "mapreduce", "labrpc", "main"))
 _2017 = replace(_2016, year=2017, fits=lambda lab: bool(lab.part_names.get("2A")), part_names=_parts(2))
-_2018 = replace(_2017, year=2018, fits=lambda lab: not lab.has_old_message)
+_2018 = replace(_2017, year=2018, tester=testers.TESTER_2018, fits=lambda lab: not lab.has_old_message)
 _2020 = replace(_2018, year=2020, fits=lambda lab: _2018.fits(lab) and lab.has(") bytesTotal(", '"../labrpc"'),
-                allows_loops_after_kill=False)
-_2021 = replace(_2020, year=2021, fits=lambda lab: _2018.fits(lab) and lab.has_snapshots,
+                tester=testers.TESTER_2020, allows_loops_after_kill=False)
+_2021 = replace(_2020, year=2021, tester=testers.TESTER_2021, fits=lambda lab: _2018.fits(lab) and lab.has_snapshots,
                 folders=_folders("raft", "kvraft", "shardctrler", "shardkv", "mr", "mrapps", "labrpc", "labgob",
                                  "models", "porcupine", "main"))
-_2022 = replace(_2021, year=2022,
+_2022 = replace(_2021, year=2022, tester=testers.TESTER_2022,
                 fits=lambda lab: lab.is_after_2021 and (lab.always_installs() or lab.has(") ingestSnap(")))
-_2023 = replace(_2022, year=2023,
-                fits=lambda lab: lab.is_after_2021 and "Raft.CondInstallSnapshot" not in lab.declared)
+_2023 = replace(_2022, year=2023, tester=testers.TESTER_2023,
+                fits=lambda lab: lab.is_after_2021 and not lab.asks_before_installing)
 _2024 = replace(_2023, year=2024, fits=lambda lab: _2023.fits(lab) and lab.is_lab_3(), part_names=_parts(3),
                 service_names={"3A": "4A", "3B": "4B"}, folders={**_2023.folders, "kvsrv": "kvsrv"})
-_2025 = replace(_2024, year=2025, fits=lambda lab: lab.has("raftapi.ApplyMsg"),
+_2025 = replace(_2024, year=2025, tester=testers.TESTER_2025, fits=lambda lab: lab.has("raftapi.ApplyMsg"),
                 service_names={"3A": "4B", "3B": "4C"}, total_seconds={"shardgrp": 900},
                 folders=_folders("mr", "mrapps", "labrpc", "labgob", "raftapi", "main", raft="raft1", kvsrv="kvsrv1",
                                  lock="kvsrv1/lock", rsm="kvraft1/rsm", kvraft="kvraft1", shardkv="shardkv1",
                                  rpc="kvsrv1/rpc", tester="tester1", kvtest="kvtest1", models="models1"),
                 tester_files=(r"(?:raft1|kvraft1/rsm)/(?:server|proxy)\.go",),
                 tester_declarations=("type Test", "type rfsrv", "type rsmSrv"))
-_2026 = replace(_2025, year=2026, fits=lambda lab: _2025.fits(lab) and lab.has("type Rfproxy struct"),
+_2026 = replace(_2025, year=2026, tester=testers.TESTER_2026,
+                fits=lambda lab: _2025.fits(lab) and lab.has("type Rfproxy struct"),
                 folders={**_2025.folders, "sockrpc": "tester1/sockrpc", "demux": "tester1/demux"},
                 tester_declarations=("NewRfsrv", "type Rfproxy", "type TesterProxy", "type RSMproxy"))
 # fmt: on
@@ -146,8 +121,11 @@ def edition_of_lab(package: Path, reader: GoReader = WITHOUT_GO) -> Edition:
         return Edition(has_snapshots=has_snapshots, has_lab_demands=False, hint=HINT)
     lab = Marks(package, reader)
     row = next(row for row in reversed(EDITIONS.values()) if row.fits(lab))
+    # A course may have added a test during its year.
+    tester = replace(row.tester, lacks_tests=row.tester.lacks_tests - lab.tests)
     return replace(
         row,
+        tester=testers.OWN_TESTER if lab.is_adapter else tester,
         part_names={**row.part_names, **lab.part_names},
         has_persister=lab.has_persister,
         has_snapshots=lab.has_snapshots and lab.has_persister,

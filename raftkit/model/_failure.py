@@ -1,6 +1,7 @@
 """What a check has found: a failure, or a remark that fails nothing."""
 
 from dataclasses import dataclass
+from enum import StrEnum
 
 from raftkit.model._explanation import Blame, Code, Explanation, FieldFact
 from raftkit.model._time import seconds
@@ -18,6 +19,14 @@ WRONG_STEP = "WrongStep"
 """The kind of failure for a step that a rule on fields forbids. Its ``variant`` is the kind of that step."""
 TOTAL_LIMIT = "TotalLimit"
 """The kind of failure for tests that together took more virtual time than ``--total-limit`` allows."""
+
+
+class BeyondCourse(StrEnum):
+    """In what raftkit was stricter with a Go lab than the course's tester is."""
+
+    CHECK = "check"  # that tester has no check for this failure
+    TEST = "test"  # the lab's edition does not have this test
+    NETWORK = "network"  # it has one, but its network would not have delayed and repeated these messages
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -59,6 +68,7 @@ class Failure:
         crash: The same for a crash after a save, as a sentence.
         last_output: The last lines that were printed before a crash or an exit.
         witness: What has confirmed a suspicion about a log, a save or a leader, as a sentence; mostly empty.
+        beyond_course: Why the same lab may pass the course's own test, if it is one in Go.
     """
 
     kind: str
@@ -85,6 +95,7 @@ class Failure:
     crash: str = ""
     last_output: tuple[str, ...] = ()
     witness: str = ""
+    beyond_course: BeyondCourse | None = None
 
     @property
     def title(self) -> str:

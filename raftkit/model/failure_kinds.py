@@ -159,6 +159,7 @@ KINDS = {
     "AppliedOutOfOrder": FailureKind(rules.ORDER, _T.SAFETY | _T.OWN_STEP | _T.INDEX),
     "OldCommandApplied": FailureKind(rules.ORDER),
     "LogNotAppliedAgain": FailureKind(rules.ORDER),
+    "OwnCommandApplied": FailureKind(rules.ORDER),
     "UnknownCommand": FailureKind(rules.ORDER, _T.SAFETY | _T.BY_STEP | _T.OWN_STEP),
     # Persistence
     "AnsweredBeforeSaving": FailureKind(
@@ -173,6 +174,8 @@ KINDS = {
     # Snapshots
     "SnapshotMismatch": FailureKind(rules.SNAPSHOT, _T.SAFETY | _T.OWN_STEP | _T.SNAPSHOTS),
     "SnapshotWentBack": FailureKind(rules.SNAPSHOT, _T.SAFETY | _T.OWN_STEP | _T.SNAPSHOTS),
+    "OldSnapshotApplied": FailureKind(rules.SNAPSHOT),
+    "ChangedSnapshotApplied": FailureKind(rules.SNAPSHOT),
     "OlderSnapshotSaved": FailureKind(rules.SNAPSHOT),
     "SnapshotCorrupt": FailureKind(rules.SNAPSHOT, _T.SAFETY | _T.OWN_STEP | _T.SNAPSHOTS),
     "SnapshotDiffers": FailureKind(rules.SNAPSHOT, _T.SAFETY | _T.OWN_STEP | _T.SNAPSHOTS),
@@ -224,6 +227,7 @@ KINDS = {
     "DataRace": FailureKind(rules.SHARED_VARIABLES, _T.AT_ANY_PACE),
     "Deadlock": FailureKind(rules.LOCKS),
     "LockedAfterKill": FailureKind(rules.LOCKS, _T.AT_ANY_PACE),
+    "KillNeverReturned": FailureKind(rules.CONTRACT, _T.AT_ANY_PACE),
     "RaisesAfterKill": FailureKind(rules.CONTRACT),
     "BusyLoop": FailureKind(rules.PACE),
     "Hung": FailureKind(rules.PACE),
@@ -274,6 +278,7 @@ KINDS = {
 }
 """Every kind that raftkit names itself. Any other kind is the name of an exception."""
 
+_OF_OTHER_ORACLES = ("RpcFlood", "SavedStateGrows", "EntriesKept", "StaleRead", "WrongStep")
 _BROKEN_CODE_VERDICTS = (Verdict.CRASHED, Verdict.DEADLOCKED, Verdict.BUSY)
 
 
@@ -295,6 +300,13 @@ def is_unsafe(verdict: Verdict, kind: str) -> bool:
 def is_crash(kind: str) -> bool:
     """Whether the implementation has raised, panicked, or ended its process."""
     return kind == "ProcessDied" or (has_trait(kind, Trait.RAISED) and kind != "TestFailed")
+
+
+def is_beyond_course(kind: str) -> bool:
+    """Whether only raftkit's oracles find such a failure. The course's tester also looks for two leaders."""
+    if kind == "ElectionSafetyViolated":
+        return False
+    return has_trait(kind, Trait.IN_MESSAGES) or kind in _OF_OTHER_ORACLES
 
 
 def is_overdue(kind: str) -> bool:

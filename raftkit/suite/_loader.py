@@ -4,6 +4,7 @@ import hashlib
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from functools import lru_cache
 from pathlib import Path
 from typing import Any, get_args
@@ -16,6 +17,7 @@ from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import read_plagues
 from raftkit.suite._booleans import booleans_in, is_true
 from raftkit.suite._draw import draw_tests
+from raftkit.suite._editions import read_years, with_changes
 from raftkit.suite._field_types import ExpressionSpec, identifier, text, word, words
 from raftkit.suite._mistakes import Mistakes
 from raftkit.suite._model import (
@@ -61,6 +63,7 @@ assert _steps
 MAX_SERVERS = 99
 MAX_TESTS = 500
 MAX_SHARED = 50
+MAX_EDITIONS = 20
 MAX_COST = 1_000.0
 MAX_NAME = 80
 MAX_SNAPSHOT_BYTES = 4_000_000
@@ -150,6 +153,8 @@ class _SuiteReader:
                         read[name] = self.test(key, body, part, drawn.get(name, ""))
             if "other_sizes" in fields and tests and not only:
                 read |= self.other_sizes(fields["other_sizes"], tuple(tests), read)
+            if "editions" in fields and not only:
+                read |= self.editions(fields["editions"], tests, read)
         mistakes.raise_any()
         return Suite(path=self.file, part=part, title=title, tests=tuple(read.values()))
 
@@ -165,6 +170,25 @@ class _SuiteReader:
                     check_steps(entry.steps, Scope(None, budget=self.budget))
         mistakes.raise_any()
         return resized
+
+    def editions(
+        self, node: YamlNode, nodes: dict[str, tuple[Scalar, YamlNode]], tests: dict[str, Test]
+    ) -> dict[str, Test]:
+        """Return the tests that differ in some editions. ``nodes`` also has the tests that could not be read."""
+        mistakes, tests = Mistakes(), dict(tests)
+        for key, entry in _named(node, "editions", MAX_EDITIONS).values():
+            years = read_years(key)
+            changed = split_mapping(entry, tuple(nodes), f"`{key.text}`", required=(), mistakes=mistakes)
+            for name in (name for name in changed if name in tests and not self.budget.is_spent):
+                with mistakes.noted():
+                    usual, (test_key, body) = tests[name], nodes[name]
+                    if usual.drawn:
+                        raise changed[name].place.error("a test with `draw` is the same in all editions")
+                    variant = self.test(test_key, with_changes(body, changed[name]), usual.part, "")
+                    variant = replace(variant, edition=key.text)
+                    tests[name] = replace(usual, variants=(*usual.variants, (years, variant)))
+        mistakes.raise_any()
+        return tests
 
     @contextmanager
     def every_expression(self, servers: int | None) -> Iterator[None]:
@@ -458,7 +482,7 @@ def read_schedule(node: YamlNode) -> int:
     return int(node.text)
 
 
-_SUITE_FIELDS = ("part", "title", "shared", "tests", "slow_places", "other_sizes")
+_SUITE_FIELDS = ("part", "title", "shared", "tests", "slow_places", "other_sizes", "editions")
 _SHARED_FIELDS = ("parameters", "steps")
 _READ_LATER = ("background", "steps", "timeouts", "voters")
 _TEST_FIELDS: dict[str, Callable[[YamlNode], Any]] = {

@@ -55,6 +55,8 @@ class Test:
         ruled_out_by: Facts by which a sound design rules out what it is about.
         judged_by: Whether its own checks can fail it, or only what is wrong whatever the network does.
         other_sizes: Other numbers of servers, for an app that has no choice. It then runs ``other_steps``.
+        variants: What it is for the Go labs of some years.
+        edition: In such a variant, its key in the suite's ``editions``.
     """
 
     __test__ = False  # pytest: not a test class
@@ -92,6 +94,12 @@ class Test:
     steps: tuple[Step, ...]
     other_sizes: tuple[int, ...] = ()
     other_steps: tuple[Step, ...] = ()
+    variants: tuple[tuple[range, "Test"], ...] = ()
+    edition: str = ""
+
+    def in_year(self, year: int) -> "Test":
+        """Return the test as an edition of the course has it."""
+        return next((variant for years, variant in self.variants if year in years), self)
 
     def with_servers(self, servers: int | None) -> "Test":
         """Return the test for one of its other sizes; for any other number, the test as it is."""

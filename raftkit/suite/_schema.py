@@ -94,6 +94,17 @@ def schema() -> dict[str, Any]:
                     "For apps with a fixed `cluster_size`: each test's other allowed numbers of `servers`, and "
                     "its `steps` for those sizes if they differ.",
                 ),
+                "editions": _described(
+                    {
+                        "type": "object",
+                        "minProperties": 1,
+                        "additionalProperties": {
+                            "type": "object",
+                            "additionalProperties": {"type": "object"},
+                        },
+                    },
+                    "For Go labs of a year, or of a range such as 2025..2026: the fields in which each test differs.",
+                ),
             },
             required=["part", "tests"],
         ),

@@ -17,6 +17,7 @@ from typing import Any, Literal, Protocol
 
 import msgspec
 
+from raftkit.course.testers import OWN_TESTER, Tester
 from raftkit.model import OptionalParts, seconds
 from raftkit.model.evidence import RaisedException
 from raftkit.model.files import FileChange, FolderImage
@@ -52,9 +53,11 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     which repeat; that thread's next lock is as late.
     ``voters`` are those of the first configuration; None means all servers. ``folder`` has the files of a
     server that has used its own folder. The writes of the line ``flushed`` are flushed and synced before each message.
-    With ``is_called_after_kill``, ``kill_and_inspect`` offers the killed Raft a command. ``commit_offset`` is that of
-    the run's first ``AppStarted``. With ``awaits_load``, an app that has files is up only when it has looked at them.
-    With ``checks_snapshots``, a Go lab's world sends ``SnapshotFieldLacking``, and drops an unusable snapshot.
+    With ``is_called_after_kill``, ``kill_and_inspect`` offers the killed Raft a command. Without
+    ``is_watched_after_kill``, it only waits for a Go lab's ``Kill``. ``commit_offset`` is that of the run's
+    first ``AppStarted``. With ``awaits_load``, an app that has files is up only when it has looked at them.
+    A Go lab's world calls the Raft as ``tester`` does. With ``checks_snapshots``, that world reads snapshots on
+    applyCh, sends ``SnapshotFieldLacking``, and drops an unusable snapshot.
     Without ``needs_log``, an app is up as soon as its term and its role can be read.
     """
 
@@ -78,8 +81,10 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     folder: FolderImage | None = None
     flushed: tuple[str, int] | None = None
     is_called_after_kill: bool = False
+    is_watched_after_kill: bool = True
     commit_offset: int | None = None
     awaits_load: bool = False
+    tester: Tester = OWN_TESTER
     checks_snapshots: bool = False
     needs_log: bool = True
 
@@ -770,7 +775,8 @@ class AfterKillState(msgspec.Struct, frozen=True, gc=False):
 
     ``entries`` is -1 if no object looks like a log entry, or if entries were not counted. ``hidden`` more lie before
     the start of the Go slice in the field ``hidden_by``. ``stuck_start`` is a call of ``start`` after the kill that
-    still waits for a lock, and ``start_raised`` the panic or exception of such a call.
+    still waits for a lock, and ``start_raised`` the panic or exception of such a call. ``stuck_kill`` is a call of a
+    Go lab's ``Kill``, at a crash or now, that has not returned.
     """
 
     server: int
@@ -780,6 +786,7 @@ class AfterKillState(msgspec.Struct, frozen=True, gc=False):
     hidden_by: str = ""
     stuck_start: StuckThread | None = None
     start_raised: str = ""
+    stuck_kill: StuckThread | None = None
 
 
 class World(Protocol):

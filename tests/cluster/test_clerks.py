@@ -37,7 +37,7 @@ class Bench(FakeWorld):
         trace.subscribe(self.events.append)
         options = ClusterOptions(is_service=True, max_state=max_state, clerks=3)
         self.cluster = Cluster(Simulation(self, "1"), "1", trace, options)
-        ObservedGroup(self.cluster, range(3), ServiceOptions(snapshots=max_state > 0, loose_applies=loose))
+        ObservedGroup(self.cluster, range(3), ServiceOptions(snapshots=max_state > 0, is_as_course=loose))
         self.clerks = Clerks(self.cluster, model, "1")
 
     def append_store(self, method: str, key: str, value: str = "") -> Any:

@@ -3,10 +3,11 @@
 import pytest
 from fake_world import encode
 
-from raftkit.cluster.raft_group import RaftGroup, ServiceOptions
+from raftkit.cluster.raft_group import RaftGroup, ServiceOptions, _gob
 from raftkit.cluster.raft_group._observed import ObservedGroup
+from raftkit.course.testers import TESTER_2018, TESTER_2021, TESTER_2022, TESTER_2025
 from raftkit.errors import RunFailed
-from raftkit.model import MS, SECOND
+from raftkit.model import MS, SECOND, BeyondCourse
 from raftkit.trace import Applied, Restored, SnapshotApplied
 from raftkit.worlds import ApplyMessage, ApplySeen
 
@@ -43,7 +44,7 @@ def test_in_a_test_without_snapshots_only_commands_advance_the_service(lab, snap
     [(RaftGroup, ApplyMessage, ["OldCommandApplied"]), (ObservedGroup, ApplySeen, [])],
 )
 def test_an_old_edition_may_apply_its_placeholder_at_index_0(lab, group, message, remarks):
-    made = use_services(lab, group, loose_applies=True)
+    made = use_services(lab, group, tester=TESTER_2021)
     lab.run(lambda: hand_over(lab, message(0, 1, 0, encode(None)), message(0, 1, 1, encode("a"))))
     assert (indexes(lab, Applied), made) == ([1], remarks)
 
@@ -87,13 +88,109 @@ def skip_index_1_after_a_restart(lab, other_applies_after_ns):
 
 
 def test_an_old_edition_may_skip_an_index_that_another_server_soon_applies(lab):
-    remarks = use_services(lab, loose_applies=True)
+    remarks = use_services(lab, tester=TESTER_2021)
     lab.run(lambda: skip_index_1_after_a_restart(lab, 500 * MS))
     assert (lab.group.logs.applied[0], remarks) == ({1: "a", 2: "b"}, ["LogNotAppliedAgain"])
 
 
 def test_a_skipped_index_that_no_server_applies_in_time_is_a_gap(lab):
-    remarks = use_services(lab, loose_applies=True)
+    remarks = use_services(lab, tester=TESTER_2021)
     with pytest.raises(RunFailed):
         lab.run(lambda: skip_index_1_after_a_restart(lab, 2 * SECOND))
     assert (lab.group.logs.gap, remarks) == ((0, 1), [])
+
+
+def command(index, value="a", incarnation=1):
+    return ApplyMessage(0, incarnation, index, encode(value))
+
+
+def snapshot(index, claimed=None, more=b""):
+    data = _gob.encode_log(index, [None, *"a" * index]) + more
+    return ApplyMessage(0, 1, claimed or index, snapshot=data)
+
+
+def outcome(lab, *messages, **options):
+    """Return the kinds of the remarks, or else that of the failure, and whether the course would miss that."""
+    remarks = use_services(lab, **options)
+    try:
+        lab.run(lambda: hand_over(lab, *messages))
+    except RunFailed as error:
+        return error.failure.kind, error.failure.beyond_course is BeyondCourse.CHECK
+    return remarks
+
+
+AGAIN = [command(1), command(1)]
+BACK = [command(1), command(2), snapshot(1), command(2)]
+LONGER = [command(1), snapshot(1, more=b"own")]
+EMPTY = [ApplyMessage(0, 1, 0, snapshot=b"")]
+NO_OP = [command(1, None), command(2)]
+
+
+@pytest.mark.parametrize(
+    ("tester", "snapshots", "messages", "by_default", "as_course"),
+    [
+        (TESTER_2022, False, AGAIN, ("AppliedOutOfOrder", True), ["OldCommandApplied"]),
+        (TESTER_2022, True, AGAIN, ("AppliedOutOfOrder", False), ("AppliedOutOfOrder", False)),
+        (TESTER_2021, True, AGAIN, ["OldCommandApplied"], ["OldCommandApplied"]),
+        (TESTER_2022, True, BACK, ("SnapshotWentBack", True), ["OldSnapshotApplied"]),
+        (TESTER_2022, True, [*BACK[:3], command(3)], ("SnapshotWentBack", True), ("AppliedOutOfOrder", False)),
+        (TESTER_2022, True, LONGER, ("SnapshotCorrupt", True), ["ChangedSnapshotApplied"]),
+        (TESTER_2021, True, LONGER, ("SnapshotCorrupt", True), ["ChangedSnapshotApplied"]),
+        (TESTER_2022, True, [command(1), snapshot(1, 2)], ("SnapshotMismatch", False), ("SnapshotMismatch", False)),
+        (TESTER_2022, True, EMPTY, ("SnapshotCorrupt", False), ("SnapshotCorrupt", False)),
+        (TESTER_2022, False, NO_OP, ["OwnCommandApplied"], ["OwnCommandApplied"]),
+        (TESTER_2018, False, NO_OP, ("UnknownCommand", False), ("UnknownCommand", False)),
+        (TESTER_2022, True, [command(1), snapshot(1), command(2)], [], []),
+    ],
+)  # fmt: skip
+def test_only_what_the_editions_tester_misses_is_allowed(
+    tester, snapshots, messages, by_default, as_course, make_lab
+):
+    options = {"tester": tester, "snapshots": snapshots}
+    assert outcome(make_lab(), *messages, **options) == by_default
+    assert outcome(make_lab(), *messages, **options, is_as_course=True) == as_course
+
+
+def test_a_first_command_that_has_lost_its_contents_is_no_no_op(lab):
+    use_services(lab, tester=TESTER_2022)
+    lab.group.logs.accepted_indexes.add(1)
+    with pytest.raises(RunFailed) as raised:
+        lab.run(lambda: hand_over(lab, command(1, None)))
+    assert raised.value.failure.kind == "UnknownCommand"
+
+
+@pytest.mark.parametrize(("tester", "is_missed"), [(TESTER_2022, True), (TESTER_2025, False)])
+def test_only_the_tester_of_2025_forgets_at_a_restart_what_was_applied(tester, is_missed, lab):
+    remarks = use_services(lab, tester=tester, is_as_course=True)
+
+    def steps():
+        hand_over(lab, command(1))
+        lab.cluster.restart(0)
+        hand_over(lab, command(2, incarnation=2))
+
+    if is_missed:
+        lab.run(steps)
+    else:
+        with pytest.raises(RunFailed):
+            lab.run(steps)
+    assert remarks == ["LogNotAppliedAgain"] * is_missed
+
+
+@pytest.mark.parametrize(("tester", "restored"), [(TESTER_2022, [1]), (TESTER_2025, [])])
+def test_in_2025_the_service_finds_what_the_constructor_has_left_of_a_snapshot(tester, restored, lab):
+    use_services(lab, tester=tester, snapshots=True)
+
+    def steps():
+        hand_over(lab, command(1))
+        lab.world.save(0, b"state", snapshot(1).snapshot)
+        lab.cluster.sleep(MS)
+        lab.world.slow_constructors = True
+        lab.cluster.spawn(lab.cluster.restart, 0, name="restart")
+        lab.cluster.sleep(MS)
+        lab.world.save(0, b"state", b"")
+        lab.cluster.sleep(MS)
+        lab.world.finish_constructors()
+        lab.cluster.sleep(MS)
+
+    lab.run(steps)
+    assert indexes(lab, Restored) == restored

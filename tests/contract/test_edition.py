@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 from raftkit.contract import Edition, Location, edition_of, locate
+from raftkit.course.testers import OWN_TESTER
 from raftkit.support.paths import impls_dir
 
 MAKE = (
@@ -20,7 +21,8 @@ TESTER_2020 = TESTER + "func (cfg *config) bytesTotal() int64 {}\n"
 TESTER_2021 = TESTER_2020 + "func (cfg *config) applierSnap(i int) {}\n"
 IGNORES_SNAPSHOTS = "func (cfg *config) serve(m ApplyMsg) {\n\tif m.SnapshotValid {\n\t}\n}\n"
 OWN_APPLIER = IGNORES_SNAPSHOTS + "func (cfg *config) trim(rf *Raft) {\n\trf.Snapshot(1, nil)\n}\n"
-TESTER_2022 = TESTER_2021 + "func (cfg *config) ingestSnap(i int) {}\n"
+TESTER_2023 = TESTER_2021 + "func (cfg *config) ingestSnap(i int) {}\n"
+TESTER_2022 = TESTER_2023 + "func (cfg *config) ask(rf *Raft) {\n\trf.CondInstallSnapshot(0, 0, nil)\n}\n"
 
 
 def edition(folder: Path, code: str, *tests: str, make: str = MAKE) -> Edition:
@@ -43,8 +45,9 @@ def edition(folder: Path, code: str, *tests: str, make: str = MAKE) -> Edition:
         (SNAPSHOTS + ASKS, "Mine", 2021, "2A", True),
         (SNAPSHOTS + ASKS + TESTER_2022, "InitialElection2A", 2022, "2A", True),
         (SNAPSHOTS + AGREES, "Mine", 2022, "2A", True),
-        (MESSAGE + TESTER_2022, "InitialElection2A", 2023, "2A", True),
-        (SNAPSHOTS + TESTER_2022, "InitialElection3A", 2024, "3A", True),
+        (MESSAGE + TESTER_2023, "InitialElection2A", 2023, "2A", True),
+        (SNAPSHOTS + ASKS + TESTER_2023, "InitialElection2A", 2023, "2A", True),
+        (SNAPSHOTS + TESTER_2023, "InitialElection3A", 2024, "3A", True),
         (SNAPSHOTS + "// Your code here (3A).\n", "Mine", 2024, "3A", True),
         ("var m raftapi.ApplyMsg\n", "Mine", 2025, "3A", True),
         ("var m raftapi.ApplyMsg\ntype Rfproxy struct{}\n", "Mine", 2026, "3A", True),
@@ -74,4 +77,14 @@ def test_without_a_persister_there_are_no_snapshots(tmp_path: Path) -> None:
 def test_python_is_judged_by_all_rules() -> None:
     """Only Go labs have editions."""
     found = edition_of(locate("reference", impls=impls_dir()))
-    assert (found.part_names["2D"], found.has_snapshots, found.allows_loose_applies) == ("2D", True, False)
+    assert (found.part_names["2D"], found.has_snapshots, found.tester) == ("2D", True, OWN_TESTER)
+
+
+def test_an_adapter_has_no_tester_of_the_course() -> None:
+    found = edition_of(locate(str(impls_dir() / "skeleton_adapter_go")))
+    assert found.tester == OWN_TESTER
+
+
+def test_a_test_that_a_lab_has_is_not_lacking(tmp_path: Path) -> None:
+    found = edition(tmp_path, SNAPSHOTS + TESTER_2022, "SnapshotInit2D")
+    assert found.tester.lacks_tests == {"TestFollowerFailure2B", "TestLeaderFailure2B"}

@@ -3,6 +3,7 @@
 import pytest
 
 from raftkit.contract import SAVING, SNAPSHOTS, Edition
+from raftkit.course.testers import TESTER_2018
 from raftkit.errors import RunFailed
 from raftkit.model import Verdict
 from raftkit.runner.setup import left_out
@@ -32,7 +33,7 @@ def is_refused(edition, test):
         (Edition(has_snapshots=False), {SNAPSHOT}, "edition"),
         (Edition(has_persister=False), {PERSIST, NO_CRASH, SNAPSHOT}, "edition"),
         (Edition(has_lab_demands=False), {BYTES}, "edition"),
-        (Edition(year=2018), {BYTES}, "edition"),
+        (Edition(tester=TESTER_2018), {BYTES}, "edition"),
         (Edition(has_snapshots=False, hint="it has no Snapshot"), {SNAPSHOT}, "implementation"),
         (Edition(has_snapshots=False, missing=frozenset({SNAPSHOTS})), {SNAPSHOT}, "implementation"),
         (Edition(has_persister=False, missing=frozenset({SAVING})), {PERSIST, SNAPSHOT}, "implementation"),

@@ -58,10 +58,15 @@ def latency_ns(random: Random, *, steady: bool) -> int:
 
 
 class Weather:
-    """Draws what becomes of messages, on top of what rules and the lab's own network do to them."""
+    """Draws what becomes of messages, on top of what rules and the lab's own network do to them.
+
+    Attributes:
+        has_struck: Whether it has delayed or repeated a message.
+    """
 
     def __init__(self, seed: str) -> None:
         self._random = random_stream(f"{seed}/weather")
+        self.has_struck = False
 
     def request(self, fate: DeliveryPlan, *, unreliable: bool) -> DeliveryPlan:
         """The fate of a request."""
@@ -85,6 +90,7 @@ class Weather:
 
     def _delay(self, shortest_ms: float, longest_ms: float) -> int:
         """A time between two others, each doubling as likely as the next."""
+        self.has_struck = True
         return int(shortest_ms * (longest_ms / shortest_ms) ** self._random.random() * MS)
 
 

@@ -30,8 +30,9 @@ class AppliedLogs:
         applied: Each member's commands, by index.
         committed_command: For each index, the first server that applied it, and the command.
         offered: All commands that were passed to ``start``, encoded.
+        accepted_indexes: All indexes that ``start`` has returned for them.
         checks_offers: Whether each applied command must be among them.
-        snapshot_indexes: By its checksum, the indexes at which a service of the user's has taken a snapshot.
+        snapshot_indexes: By its checksum, the indexes at which a snapshot was taken whose bytes do not tell.
         gap: The server and the index, after a server has skipped an index.
     """
 
@@ -39,6 +40,7 @@ class AppliedLogs:
         self.applied: dict[int, dict[int, Any]] = {server: {} for server in members}
         self.committed_command: dict[int, tuple[int, Any]] = {}
         self.offered: set[bytes] = set()
+        self.accepted_indexes: set[int] = set()
         self.checks_offers = True
         self.snapshot_indexes: dict[int, set[int]] = {}
         self.highest_applied = 0
@@ -58,10 +60,17 @@ class AppliedLogs:
 
     def check_command(self, server: int, index: int, command: Any) -> None:
         """Check that a client has offered a command, and that no server has applied another at its index."""
-        known = self.committed_command.get(index)
-        if known is None and self.checks_offers and _encode(command) not in self.offered:
+        if self.checks_offers and self.is_unknown(index, command):
             raise never_offered(server, index, command)
-        check_same(index, known, server, command)
+        check_same(index, self.committed_command.get(index), server, command)
+
+    def is_unknown(self, index: int, command: Any) -> bool:
+        """Whether a command is the first at its index, and no client has offered it."""
+        return index not in self.committed_command and _encode(command) not in self.offered
+
+    def allow(self, command: Any) -> None:
+        """Let a command that a Raft has made itself count as offered."""
+        self.offered.add(_encode(command))
 
     def remember(self, server: int, commands: list[Any]) -> None:
         """Note that a service has taken a snapshot, and check its ``commands``, which begin at index 0."""

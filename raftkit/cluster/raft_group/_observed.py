@@ -11,6 +11,7 @@ from zlib import crc32
 from raftkit.cluster import Cluster
 from raftkit.cluster.raft_group._group import RaftGroup
 from raftkit.cluster.raft_group._service import ServiceOptions
+from raftkit.course.testers import ApplyFault
 from raftkit.errors import RunFailed
 from raftkit.oracles.shared.applied_in_order import check_snapshot
 from raftkit.trace import Applied, Restored, SnapshotApplied, SnapshotTaken, Started, decode_for_display
@@ -37,7 +38,8 @@ class ObservedGroup(RaftGroup):
 class _ObservedService:
     """Follows the service above one incarnation of a server.
 
-    With ``ServiceOptions.loose_applies``, old commands and snapshots are allowed: the service must ignore them.
+    The course's tests of a service do not look at ``applyCh``. Where raftkit allows old commands, it allows old
+    snapshots, too: the service must ignore both.
     """
 
     def __init__(self, group: ObservedGroup, server: int, incarnation: int, options: ServiceOptions) -> None:
@@ -46,6 +48,7 @@ class _ObservedService:
         self._server = server
         self._incarnation = incarnation
         self._options = options
+        self._is_loose = options.is_as_course or ApplyFault.OLD_COMMAND in options.tester.allows
         self._last_snapshot = 0
         self._restored = self._saved_indexes()
         """The indexes at which the saved snapshot may end, until the first command shows which it is."""
@@ -70,6 +73,9 @@ class _ObservedService:
                 Started(self._cluster.now_ns, self._server, command, message.index, message.term, True)
             )
 
+    def on_made(self) -> None:
+        """Do nothing: the user's service reads the saved snapshot itself."""
+
     def on_snapshot_shrunk(self, old: bytes, new: bytes) -> None:
         """Do nothing: only the user's service can read its snapshots."""
 
@@ -93,7 +99,7 @@ class _ObservedService:
     def _on_applied(self, index: int, command: Any) -> None:
         if index - 1 in self._restored:
             self._restore(index - 1)
-        if self._options.loose_applies and index <= self.last_applied:
+        if self._is_loose and index <= self.last_applied:
             if index > 0:
                 self._group.logs.check_command(self._server, index, command)
             return
@@ -104,7 +110,7 @@ class _ObservedService:
         self.last_applied = index
 
     def _on_snapshot_applied(self, seen: ApplySeen) -> None:
-        if seen.index == 0 or (self._options.loose_applies and seen.index < self.last_applied):
+        if seen.index == 0 or (self._is_loose and seen.index < self.last_applied):
             return
         self._cluster.trace.emit(
             SnapshotApplied(

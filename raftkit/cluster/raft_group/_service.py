@@ -7,16 +7,19 @@ over ``apply_ch.put`` which its ``snapshot`` needs stands still here.
 
 from collections import deque
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Any
 
 import msgspec
 
 from raftkit.cluster import Cluster
 from raftkit.cluster.raft_group._applied_logs import AppliedLogs
-from raftkit.cluster.raft_group._snapshot_bytes import SnapshotSizes, make_snapshot, read_snapshot
+from raftkit.cluster.raft_group._snapshot_bytes import Contents, SnapshotBytes, SnapshotSizes
+from raftkit.cluster.raft_group._tester_check_failures import corrupt_snapshot, snapshot_mismatch
+from raftkit.course.testers import OWN_TESTER, ApplyFault, Tester
 from raftkit.errors import RunFailed
-from raftkit.model import MS, Remark
-from raftkit.oracles.shared.applied_in_order import check_snapshot
+from raftkit.model import MS, BeyondCourse, Remark
+from raftkit.oracles.shared.applied_in_order import old_snapshot
 from raftkit.trace import Applied, Restored, SnapshotApplied, SnapshotTaken
 from raftkit.worlds import ApplyMessage, Snapshot, TakeApply
 
@@ -48,7 +51,8 @@ class ServiceOptions(msgspec.Struct, frozen=True, kw_only=True):
         sizes: Draws the sizes to which snapshots are padded; None for no padding.
         staggered: Whether each service makes its snapshots at different indexes.
         slow: Whether one service at a time is slow for some entries.
-        loose_applies: Whether a service allows what the lab's tester allowed until 2021; see :class:`TesterService`.
+        tester: The tester whose service they stand for.
+        is_as_course: Whether they allow all that this tester does not notice.
     """
 
     snapshots: bool = False
@@ -56,7 +60,18 @@ class ServiceOptions(msgspec.Struct, frozen=True, kw_only=True):
     sizes: SnapshotSizes | None = None
     staggered: bool = False
     slow: bool = False
-    loose_applies: bool = False
+    tester: Tester = OWN_TESTER
+    is_as_course: bool = False
+
+    @property
+    def missed(self) -> ApplyFault:
+        """The faults that the course's tester does not notice in this test."""
+        return self.tester.misses_with_snapshots if self.snapshots else self.tester.misses
+
+    @property
+    def allowed(self) -> ApplyFault:
+        """The faults that get only a warning."""
+        return self.tester.allows | self.missed if self.is_as_course else self.tester.allows
 
 
 class _Reading:
@@ -70,9 +85,8 @@ _READING = _Reading()
 class TesterService:
     """The state machine above one incarnation of a server.
 
-    Until 2021, the lab's tester accepted a command a second time, remembered over a restart what a server had applied,
-    and never read a saved snapshot. With ``ServiceOptions.loose_applies``, this service allows the same, and remarks
-    on it.
+    The course's testers do not notice some faults of a Raft. This service goes on after those that are allowed, as
+    that tester does, and remarks on them. The others fail the test, and the failure says that the tester differs.
 
     Attributes:
         last_applied: Highest index that it has taken; 0 at first.
@@ -97,8 +111,11 @@ class TesterService:
         self._inbox: deque[ApplyMessage] = deque()
         self._log: list[Any] = [None]
         self.last_applied = 0
-        self._may_resume = options.loose_applies and incarnation > 1
+        self._allowed = options.allowed
+        self._snapshots = SnapshotBytes(options.tester.snapshot_form, logs, options.sizes)
+        self._may_resume = incarnation > 1
         self._has_unread_snapshot = False
+        self._is_restored = False
         self._task = cluster.kernel.spawn(self._read, name=f"service of S{server}")
 
     @property
@@ -125,7 +142,9 @@ class TesterService:
         """Remark on a saved snapshot that goes back. It does harm only if the server restarts before the next one."""
         if ADAPTER_IMAGE in self._cluster.disk(self._server)[0]:
             return
-        if (before := read_snapshot(old)) and (after := read_snapshot(new)) and after[0] < before[0]:
+        before = self._snapshots.read(old, self.last_applied)
+        after = self._snapshots.read(new, self._logs.highest_applied)
+        if before and after and after[0] < before[0]:
             self._remark(
                 "OlderSnapshotSaved",
                 "a server replaces its saved snapshot with an older one",
@@ -135,13 +154,26 @@ class TesterService:
                 advice="hold the lock from the comparison of the two snapshots' indexes until the save",
             )
 
-    def restore(self) -> None:
-        """Start from the snapshot that the server has saved, if there is one."""
+    def on_start(self) -> None:
+        """The server's constructor is about to be called."""
         self._notify_of_log()
+        if not self._options.tester.restores_after_make:
+            self._restore()
+
+    def on_made(self) -> None:
+        """The server's constructor has returned."""
+        if not self._is_restored:
+            self._restore()
+
+    def _restore(self) -> None:
+        """Start from the snapshot that the server has saved, if there is one."""
+        self._is_restored = True
         _, snapshot = self._cluster.disk(self._server)
         if not (self._options.snapshots and snapshot):
             return
-        if self._may_resume and read_snapshot(snapshot) is None:
+        had_applied = len(self._logs.applied[self._server])
+        may_be_unread = self._may_resume and ApplyFault.OWN_SAVED_FORM in self._allowed
+        if may_be_unread and self._snapshots.read(snapshot, had_applied) is None:
             self._has_unread_snapshot = True
             self._remark(
                 "SnapshotSavedInOwnForm",
@@ -150,7 +182,7 @@ class TesterService:
                 advice="save the snapshot's bytes unchanged, and its index and term with the Raft state",
             )
             return
-        index, commands = self._open(snapshot)
+        index, commands = self._open(snapshot, had_applied)
         self._log = commands
         self.last_applied = index
         self._logs.remember(self._server, commands)
@@ -172,6 +204,7 @@ class TesterService:
             if not self._inbox or self._cluster.is_stalled(self._server):
                 self._cluster.kernel.park(_READING)
                 continue
+            self.on_made()  # a message can arrive together with the constructor's answer
             message = self._inbox.popleft()
             self._cluster.world.send(TakeApply(self._server))
             if message.command is not None:
@@ -183,14 +216,25 @@ class TesterService:
 
     def _apply(self, index: int, command: Any) -> None:
         cluster = self._cluster
-        if self._options.loose_applies and index <= self.last_applied:
-            self._ignore(index, command)
-            return
-        if self._may_resume and index > self.last_applied + 1:
-            self._resume(index)
+        fault = ApplyFault.NONE
+        if index <= self.last_applied:
+            fault = ApplyFault.OLD_COMMAND
+            if fault in self._allowed:
+                self._ignore(index, command)
+                return
+        elif self._may_resume and index > self.last_applied + 1:
+            if ApplyFault.SKIPPED_LOG in self._allowed:
+                self._resume(index)
+            elif index - 1 in self._logs.applied[self._server]:
+                fault = ApplyFault.SKIPPED_LOG
         self._may_resume = False
+        if self._options.tester.is_of_course and self._logs.is_unknown(index, command):
+            self._allow_if_own(index, command)
         cluster.trace.emit(Applied(cluster.kernel.now_ns, self._server, self._incarnation, index, command))
-        self._logs.record(self._server, index, command, self.last_applied)
+        try:
+            self._logs.record(self._server, index, command, self.last_applied)
+        except RunFailed as error:
+            raise self._marked(error, fault) from None
         self.last_applied = index
         self._log.append(command)
         for observer in self._logs.observers:
@@ -201,11 +245,31 @@ class TesterService:
     def _take_snapshot(self, index: int) -> None:
         """Make a snapshot, and pass it to the server's Raft once its constructor has returned."""
         cluster, server = self._cluster, self._server
-        snapshot = make_snapshot(index, self._log, self._options.sizes)
+        snapshot = self._snapshots.make(index, self._log)
         cluster.trace.emit(SnapshotTaken(cluster.now_ns, server, index, len(snapshot)))
         while cluster.is_starting(server):
             cluster.sleep(CONSTRUCTOR_POLL_NS)
         cluster.ask(server, "snapshot()", lambda call: Snapshot(call, server, index, snapshot))
+
+    def _marked(self, error: RunFailed, fault: ApplyFault) -> RunFailed:
+        """Return the failure for a fault, which says so if the course's tester does not notice that."""
+        if fault & self._options.missed:
+            error.failure = replace(error.failure, beyond_course=BeyondCourse.CHECK)
+        return error
+
+    def _allow_if_own(self, index: int, command: Any) -> None:
+        """Let a Raft apply a command of its own, such as the no-op of a new leader (Raft §8)."""
+        # If the very first command is not the one that start() has put there, the Raft loses its commands' contents.
+        is_garbled = not self._logs.committed_command and index in self._logs.accepted_indexes
+        if ApplyFault.OWN_COMMAND not in self._allowed or (is_garbled and not self._options.is_as_course):
+            return
+        self._logs.allow(command)
+        self._remark(
+            "OwnCommandApplied",
+            f"server {self._server} applies a command that no client sent, at index {index}",
+            expected="only commands that were passed to Start: some of the course's tests count on their indexes",
+            advice="add no entry of your own to the log, such as a no-op",
+        )
 
     def _ignore(self, index: int, command: Any) -> None:
         """Drop an old command. It must still be the one that was applied at its index."""
@@ -249,8 +313,7 @@ class TesterService:
                 kind=kind,
                 summary=summary,
                 expected=expected or f"index {self.last_applied + 1} comes next (Raft §5.3)",
-                observed=observed
-                or "the tester of this lab's edition allows this; from 2022 on, it is an error",
+                observed=observed or "the tester of this lab's edition does not check this",
                 advice=advice,
                 at_ns=self._cluster.now_ns,
                 servers=(self._server,),
@@ -262,8 +325,8 @@ class TesterService:
         return members[index // SLOW_FOR % len(members)] == self._server and index % SLOW_EVERY == 0
 
     def _install(self, index: int, term: int, snapshot: bytes) -> None:
-        if index == 0 and not snapshot:
-            return  # some implementations hand over an empty snapshot when they start
+        if index == 0 and not snapshot and not self._options.tester.is_of_course:
+            return  # some implementations hand one over when they start; the course's testers fail on it
         cluster = self._cluster
         known_term = None if "SnapshotTerm int" in cluster.lacking_fields else term
         cluster.trace.emit(
@@ -271,36 +334,48 @@ class TesterService:
         )
         if not self._options.snapshots:
             return
-        inside, commands = self._open(snapshot)
-        if inside != index:
-            raise RunFailed.of(
-                "SnapshotMismatch",
-                f"server {self._server} gave its service a snapshot with the wrong index",
-                expected=f"snapshot_index={inside}, the last index inside the snapshot's bytes",
-                observed=f"snapshot_index={index}",
-                servers=[self._server],
-                index=index,
-            )
-        check_snapshot(self._server, index, self.last_applied)
-        if index > self.last_applied:
+        _, commands = self._open(snapshot, index, is_claimed=True)
+        if index < self.last_applied:
+            self._go_back(index)
+        elif index > self.last_applied:
             self._may_resume = False
         self._log = commands
         self.last_applied = index
         self._logs.remember(self._server, commands)
         self._notify_of_log()
 
-    def _open(self, snapshot: bytes) -> tuple[int, list[Any]]:
-        if (contents := read_snapshot(snapshot)) is None:
-            raise RunFailed.of(
-                "SnapshotCorrupt",
-                f"server {self._server} gave its service a snapshot that no service had made",
-                expected="the bytes that were passed to snapshot(index, snapshot), unchanged",
-                observed=f"{len(snapshot)} other bytes"
-                if snapshot
-                else "no bytes at all: the snapshot was not saved with the state, or not sent",
-                servers=[self._server],
-            )
-        return contents
+    def _go_back(self, index: int) -> None:
+        """Object to a snapshot that is older than the service's state, unless that is allowed."""
+        if ApplyFault.OLD_SNAPSHOT not in self._allowed:
+            raise self._marked(old_snapshot(self._server, index, self.last_applied), ApplyFault.OLD_SNAPSHOT)
+        self._remark(
+            "OldSnapshotApplied",
+            f"server {self._server} applies a snapshot up to index {index} after index {self.last_applied}",
+            expected="a snapshot never takes the service back (Raft §7)",
+            advice="drop a snapshot whose index is not above lastApplied",
+        )
+
+    def _open(self, snapshot: bytes, index: int, *, is_claimed: bool = False) -> Contents:
+        """Return a snapshot's contents. ``index`` is the one that the server has claimed, or else a likely one."""
+        contents = self._snapshots.read(snapshot, index)
+        if contents is not None and (contents[0] == index or not is_claimed):
+            return contents
+        if contents is None:
+            error = corrupt_snapshot(self._server, snapshot)
+        else:
+            error = snapshot_mismatch(self._server, index, contents[0])
+        as_course = self._snapshots.read_as_course(snapshot, index) if self._options.missed else None
+        if as_course is None or (is_claimed and as_course[0] != index):
+            raise error
+        if ApplyFault.CHANGED_SNAPSHOT not in self._allowed:
+            raise self._marked(error, ApplyFault.CHANGED_SNAPSHOT)
+        self._remark(
+            "ChangedSnapshotApplied",
+            f"server {self._server} changes the bytes of its service's snapshots",
+            expected="the bytes that were passed to Snapshot for this index, unchanged",
+            advice="save and send a snapshot's index and term beside its bytes",
+        )
+        return as_course
 
 
 def _command(data: bytes) -> Any:

@@ -1,7 +1,7 @@
 """The marks by which a lab shows its edition. A lab does not state its year.
 
 The course's tester (``config.go``) decides where the lab has it; otherwise ``ApplyMsg`` and the methods of ``Raft``
-decide. Test files decide only the names of the parts, because a Dask worker does not get them.
+decide. Test files decide no verdict, because a Dask worker does not get them.
 """
 
 import re
@@ -20,8 +20,11 @@ class Marks:
 
     Attributes:
         part_names: What its own tests call the parts. A fork may have any names, such as 3, 4A and 4B.
+        tests: The names of its own tests.
         has_old_message: Whether ``ApplyMsg`` has ``Index``, as until 2017.
         is_after_2021: Whether it has snapshots, and its tester is not that of 2021, which lacks ``ingestSnap``.
+        asks_before_installing: Whether its tester calls ``CondInstallSnapshot``; without one, whether it has that.
+        is_adapter: Whether it is no lab, but raftkit's adapter around a library.
     """
 
     def __init__(self, package: Path, reader: GoReader) -> None:
@@ -29,7 +32,8 @@ class Marks:
         self.declared = {name for file in self._files for name in file.declared}
         methods = {name.rpartition(".")[2] for name in self.declared if "." in name}
         fork = fork_of(package)
-        tests, fields = " ".join(reader.tests(package)), message_fields(self._files, fork.message)
+        self.tests = set(reader.tests(package))
+        tests, fields = " ".join(sorted(self.tests)), message_fields(self._files, fork.message)
         found = {
             part: re.search(rf"\bTest{test}(\d[A-Z]?|)\b", tests) for part, test in _TEST_OF_PART.items()
         }
@@ -38,6 +42,9 @@ class Marks:
         self.has_persister = (
             make is None or not make.parameters or any("Persister" in each.type for each in make.parameters)
         )
+        # Only an adapter gets its peers and its messages from one package: []*adapter.ClientEnd, chan adapter.ApplyMsg.
+        types = " ".join(each.type for each in make.parameters) if make else ""
+        self.is_adapter = re.search(r"\b(\w+)\.ClientEnd\b.*\b\1\.ApplyMsg\b", types) is not None
         self.has_old_message = "Index" in fields and "CommandValid" not in fields
         # The course's tester until 2024. Whatever its applier is called, it has snapshots if it takes them.
         testers = [file for file in self._files if any(name.endswith(".start1") for name in file.declared)]
@@ -46,9 +53,11 @@ class Marks:
         )
         if testers:
             self.has_snapshots = tests_snapshots
+            self.asks_before_installing = any(".CondInstallSnapshot(" in file.code for file in testers)
         else:
             own = self.declared & {"Raft.Snapshot", "Raft.CondInstallSnapshot"}
             self.has_snapshots = not fields or "SnapshotValid" in fields or bool(own)
+            self.asks_before_installing = "Raft.CondInstallSnapshot" in own
         is_of_2021 = tests_snapshots and "ingestSnap" not in methods
         self.is_after_2021 = self.has_snapshots and not self.has_old_message and not is_of_2021
 

@@ -144,6 +144,8 @@ def mixed_snapshot(context: FailureContext) -> Iterator[Cause]:
     same_size = [each for each in history.all(SnapshotTaken) if each.bytes == step.bytes]
     if _may_have_had_bytes(step.server, same_size, installs):
         return  # then the receiver itself may have mixed them up
+    if len({each.index for each in same_size}) > 1:
+        return  # the tester of 2021 makes snapshots of one size
     for other in same_size:
         if other.server == install.source:
             yield _mixed_snapshot_cause(history, install, other, step)

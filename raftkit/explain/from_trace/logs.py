@@ -164,6 +164,9 @@ def _first_shrinking_save(
         has_new_snapshot = save.snapshot_bytes not in (None, previous.snapshot_bytes)
         between = history.of(server, previous, save)
         has_other_reason = any(isinstance(each, SnapshotTaken | ServerCrashed) for each in between)
+        # The tester of 2021 makes snapshots of one size.
+        arrived = filter(None, map(history.delivered_call, between))
+        has_new_snapshot = has_new_snapshot or any(call.is_snapshot for call in arrived)
         if not (has_new_snapshot or has_other_reason):
             return previous, save
     return None

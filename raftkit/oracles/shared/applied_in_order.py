@@ -57,7 +57,7 @@ def check_same(index: int, first: tuple[int, Any] | None, server: int, command: 
 def check_snapshot(server: int, index: int, last_applied: int) -> None:
     """Check that a snapshot does not take a service back."""
     if index < last_applied:
-        raise _old_snapshot(server, index, last_applied)
+        raise old_snapshot(server, index, last_applied)
 
 
 def is_same(left: Any, right: Any) -> bool:
@@ -79,7 +79,7 @@ def _out_of_order(server: int, index: int, last_applied: int, command: Any) -> R
     )
 
 
-def _old_snapshot(server: int, index: int, last_applied: int) -> RunFailed:
+def old_snapshot(server: int, index: int, last_applied: int) -> RunFailed:
     """A service was given a snapshot that is older than its state."""
     return RunFailed.of(
         "SnapshotWentBack",

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from raftkit.explain.server_names import short_headline, short_server_names
-from raftkit.model import Clock, Code, ExplanationStep, Failure, FailureLocation, Layer, seconds
+from raftkit.model import BeyondCourse, Clock, Code, ExplanationStep, Failure, FailureLocation, Layer, seconds
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.report.failure.advised_commands import advised_commands, with_argument
 from raftkit.report.failure.decided import NOT_THE_BUG, Decided, finding, steps
@@ -35,6 +35,12 @@ PROSE_WIDTH = 96
 NARROWEST = 40
 """A terminal with less room than this breaks lines itself."""
 NOT_IN_COURSE = "to see whether the course's own tests also catch this bug, run:"
+BEYOND_COURSE = {
+    BeyondCourse.CHECK: "the course's tester would not notice this, unless it does harm later",
+    BeyondCourse.TEST: "the course's tester may not notice this: your edition lacks this test",
+    BeyondCourse.NETWORK: "the course's tester would not notice this if it needs the late or duplicate messages "
+    "of this run; --oracles lab leaves them out",
+}
 TIME_WIDTH = 13
 TRACE_FILE = "trace.jsonl"
 """The trace in a failure's own folder."""
@@ -131,6 +137,7 @@ def evidence_rows(record: ReportedResult) -> list[tuple[str, str]]:
         *(("also seen", text) for text in other_steps(failure)),
         *(("warning", with_argument(text, record.argument)) for text in record.result.warnings),
         ("assumes", assumptions(failure)),
+        ("course", BEYOND_COURSE[failure.beyond_course] if failure.beyond_course else ""),
     ]
 
 

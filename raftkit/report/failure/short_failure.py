@@ -19,6 +19,7 @@ from raftkit.model import (
     MOST_FIELD_FACTS,
     NO_STATEMENT,
     SHOWN_UP_TO,
+    BeyondCourse,
     Clock,
     CodeBasis,
     Failure,
@@ -31,6 +32,7 @@ from raftkit.model.failure_kinds import Trait, has_trait, is_crash
 from raftkit.report.failure.advised_commands import with_argument
 from raftkit.report.failure.crash_rows import code_of, last_words, own_frames, stack_beside_code
 from raftkit.report.failure.failure_layout import (
+    BEYOND_COURSE,
     NOT_IN_COURSE,
     added_hint,
     blame_text,
@@ -127,6 +129,7 @@ def short_report(
             for line in _row("warning", with_argument(text, record.argument), room, min(detail.prose, 3))
         ),
         *_row(*needs_row(record.needs, record.result.drawn), room, detail.prose),
+        *_row("course", _beyond_course(failure), room, LONGEST_HEAD),
         *_row("assumes", with_argument(assumes, record.argument), room, LONGEST_HEAD),
         _whole("again" if record.result.clock is Clock.REAL else "repeat", repeat),
         *(_whole("", line) for line in repeat_needs[:1]),
@@ -143,6 +146,13 @@ def short_report(
             else []
         ),
     ]
+
+
+def _beyond_course(failure: Failure) -> str:
+    """Nearly each run has late messages, and few failures need them. So only the full report mentions those."""
+    if failure.beyond_course in (None, BeyondCourse.NETWORK):
+        return ""
+    return BEYOND_COURSE[failure.beyond_course]
 
 
 def _also_seen(failure: Failure) -> list[str]:

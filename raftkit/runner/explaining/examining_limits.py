@@ -99,7 +99,7 @@ def may_have_line(failure: Failure) -> bool:
     """
     if failure.explanation is not None and failure.explanation.is_final:
         return False
-    if failure.kind == "LockedAfterKill":
+    if failure.kind in ("LockedAfterKill", "KillNeverReturned"):
         return False  # the recording ends before the kill
     return not is_above_raft(failure)
 

@@ -3,17 +3,19 @@
 from dataclasses import replace
 
 from raftkit.cluster.raft_group import RaftGroup
-from raftkit.model import Remark, Result
+from raftkit.model import BeyondCourse, Failure, Remark, Result
+from raftkit.model.failure_kinds import is_beyond_course
 from raftkit.oracles import Record
 from raftkit.runner.instruments.instrument import Instrument
 from raftkit.runner.judging.judgement import Judgement
 from raftkit.runner.request import RunRequest
 from raftkit.runner.setup.go_lab import go_remarks, unless_unusable
 from raftkit.runner.simulated_run import SimulatedRun
+from raftkit.suite import PARTS
 
 
 class GoLabInstrument(Instrument):
-    """Remarks on what ``go test`` would refuse, and excuses a failure if the lab has another interface."""
+    """Remarks on what ``go test`` would refuse or pass, and excuses a failure if the lab has another interface."""
 
     def __init__(self, request: RunRequest) -> None:
         self._request = request
@@ -39,9 +41,24 @@ class GoLabInstrument(Instrument):
             return judgement
         request = self._request
         lacking_fields = run.cluster.lacking_fields
-        return Judgement(
-            *unless_unusable(request.location, request.mode, run.test, verdict, failure, lacking_fields)
+        verdict, failure = unless_unusable(
+            request.location, request.mode, run.test, verdict, failure, lacking_fields
         )
+        if verdict.is_failure and failure.beyond_course is None:
+            failure = replace(failure, beyond_course=_beyond_course(run, failure))
+        return Judgement(verdict, failure)
 
     def add_to(self, result: Result) -> Result:
         return replace(result, warnings=(*result.warnings, *self._warnings))
+
+
+def _beyond_course(run: SimulatedRun, failure: Failure) -> BeyondCourse | None:
+    """Return in what this run was stricter than the course's own test."""
+    if not run.edition.tester.is_of_course or run.test.part not in PARTS:
+        return None
+    if run.test.id in run.edition.tester.lacks_tests:
+        return BeyondCourse.TEST
+    if is_beyond_course(failure.kind):
+        return BeyondCourse.CHECK
+    weather = run.cluster.weather
+    return BeyondCourse.NETWORK if weather is not None and weather.has_struck else None

@@ -189,7 +189,9 @@ def deadlock(chain: Sequence[StuckThread]) -> Failure:
     if (busy := next((thread for thread in chain if thread.is_in_put), None)) is not None:
         return _held_over_put(busy, chain)
     if chain[0].waits_for == "chan send":  # Go's own name of this state
-        return _sends_during_snapshot(chain[0], chain)
+        return (
+            _sends_in_make(chain[0]) if chain[0].name == "Make" else _sends_during_snapshot(chain[0], chain)
+        )
     first = chain[0]
     is_circle = chain[-1] in chain[:-1]
     waits = ", ".join(f"{one.name!r} waits for {other.name!r}" for one, other in pairwise(chain))
@@ -251,6 +253,20 @@ def _held_over_put(thread: StuckThread, chain: Sequence[StuckThread]) -> Failure
         servers=(thread.server,),
     )
     return with_threads(failure, dict.fromkeys([thread, *chain]))
+
+
+def _sends_in_make(make: StuckThread) -> Failure:
+    """A Go lab's constructor that sends on a channel which nobody reads."""
+    failure = Failure(
+        kind="Deadlock",
+        summary=f"Make of server {make.server} waits forever to send on a channel",
+        variant="Make",
+        expected="Make returns quickly: from 2021 on, the course's tester reads applyCh only after that",
+        observed="Make has not returned",
+        advice="send on applyCh in a goroutine that Make starts",
+        servers=(make.server,),
+    )
+    return with_threads(failure, [make])
 
 
 def _sends_during_snapshot(sender: StuckThread, chain: Sequence[StuckThread]) -> Failure:

@@ -1,4 +1,4 @@
-"""Judges the call of ``start`` that a test with slow places makes after it has killed the servers.
+"""Judges the calls that end a server: ``Kill`` itself, and the ``start`` that a test with slow places makes after it.
 
 The clients of the course's tests of churn can call a Raft that has just been killed. A lock that is never released
 hangs such a test, and is a bug in any design. An exception is only a remark: a library may say so that it has stopped.
@@ -11,6 +11,21 @@ from raftkit.runner.judging.failures import with_threads
 from raftkit.worlds import AfterKillState
 
 _EXPECTED = "start() returns even after kill(): the course's churn tests can call it on a killed server"
+
+
+def stuck_kill(remains: Sequence[AfterKillState]) -> Failure | None:
+    """Return the failure of a Go lab whose ``Kill`` has not returned."""
+    for left in remains:
+        if (thread := left.stuck_kill) is not None:
+            failure = Failure(
+                kind="KillNeverReturned",
+                summary=f"Kill of server {thread.server} does not return",
+                expected="Kill returns: the course's tester waits for it at each crash, and at the end of each test",
+                advice="only set a flag or close a channel in Kill, and let each goroutine end when it sees that",
+                servers=(thread.server,),
+            )
+            return with_threads(failure, [thread])
+    return None
 
 
 def stuck_start(remains: Sequence[AfterKillState]) -> Failure | None:

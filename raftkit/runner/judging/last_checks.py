@@ -5,11 +5,14 @@ from dataclasses import replace
 from msgspec import structs
 
 from raftkit.contract.languages import Ability
+from raftkit.errors import RunFailed
 from raftkit.model import Failure, OracleSet, Verdict
 from raftkit.runner.judging.judgement import Judgement
-from raftkit.runner.judging.killed_calls import raising_starts, stuck_start
+from raftkit.runner.judging.killed_calls import raising_starts, stuck_kill, stuck_start
 from raftkit.runner.purpose import ForCheck, ForDebugger
 from raftkit.runner.simulated_run import SimulatedRun
+from raftkit.suite import PARTS
+from raftkit.worlds import AfterKillState
 
 
 def judge_after_last_step(run: SimulatedRun) -> Judgement:
@@ -20,20 +23,45 @@ def judge_after_last_step(run: SimulatedRun) -> Judgement:
     """
     run.oracle_runner.at_end()
     if untested := run.diagnosis.if_untested():
-        return Judgement(*untested)
-    if _inspects_servers(run):
-        failure = _failure_after_kill(run) or run.promises.find_broken(run.request, run.test)
-        if failure is not None:
-            return Judgement(Verdict.FAILED, replace(failure, where=run.diagnosis.where()))
+        if not _is_judged_as_by_course(run):
+            return Judgement(*untested)
+        run.cluster.warn(f"the course's tester passes this run, but it proves little: {untested[1].summary}")
+    failure = _failure_of_servers(run)
+    if failure is not None:
+        return Judgement(Verdict.FAILED, replace(failure, where=run.diagnosis.where()))
     return Judgement(Verdict.PASSED)
 
 
-def _inspects_servers(run: SimulatedRun) -> bool:
-    """Whether the servers are killed, and copies of them are asked what they have saved."""
+def _is_judged_as_by_course(run: SimulatedRun) -> bool:
+    """Whether a Go lab gets the verdict of its own tester, which does not ask what has happened in a run."""
+    has_lab_checks = run.request.mode.oracles is OracleSet.LAB
+    return has_lab_checks and run.edition.tester.is_of_course and run.test.part in PARTS
+
+
+def _failure_of_servers(run: SimulatedRun) -> Failure | None:
+    """Kill the servers, and ask copies of them what they have saved."""
     # A debugger would stop in the copies, and a checked run has had its verdict already.
     if isinstance(run.request.purpose, ForDebugger | ForCheck):
-        return False
-    return run.request.mode.oracles is OracleSet.ALL
+        return None
+    if run.request.mode.oracles is OracleSet.ALL:
+        return _failure_after_kill(run) or run.promises.find_broken(run.request, run.test)
+    if run.edition.tester.is_of_course:
+        return stuck_kill(_kill_servers(run, measures_memory=False))
+    return None
+
+
+def _kill_servers(run: SimulatedRun, *, measures_memory: bool) -> list[AfterKillState]:
+    """End all servers by ``kill()``, and return what is left of them.
+
+    Raises:
+        RunFailed: A Go lab has panicked. That ends the course's test program, and all tests that were still to come.
+    """
+    try:
+        return run.cluster.world.kill_and_inspect(run.cluster.now_ns, holdings=measures_memory)
+    except RunFailed as error:
+        if run.edition.tester.is_of_course and error.failure.kind in ("Panic", "FatalError"):
+            raise
+        return []  # what else a killed server does harms no test
 
 
 def _failure_after_kill(run: SimulatedRun) -> Failure | None:
@@ -43,7 +71,9 @@ def _failure_after_kill(run: SimulatedRun) -> Failure | None:
     now_ns = run.cluster.now_ns
     # A service has objects of its own, which must not be taken for entries that a snapshot should have freed.
     measures_memory = run.test.takes_snapshots and not run.test.clerks
-    servers = run.cluster.world.kill_and_inspect(now_ns, holdings=measures_memory)
+    servers = _kill_servers(run, measures_memory=measures_memory)
+    if failure := stuck_kill(servers):
+        return failure
     if run.edition.allows_loops_after_kill:
         servers = [structs.replace(server, threads=[]) for server in servers]
     for remark in raising_starts(servers, now_ns):

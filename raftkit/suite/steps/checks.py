@@ -52,7 +52,8 @@ class CheckTerms(Step):
 
     def run(self, context: Context) -> None:
         term, least = context.group.check_terms(), context.number(self.at_least)
-        if (term, least) == (0, 1) and context.run_state.edition.allows_term_zero:
+        edition = context.run_state.edition
+        if (term, least) == (0, 1) and (edition.tester.allows_term_zero or edition.is_app):
             context.run_state.on_remark(
                 Remark(
                     kind="LeaderInTermZero",

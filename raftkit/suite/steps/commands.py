@@ -94,7 +94,7 @@ class Agree(Step):
     def run(self, context: Context) -> None:
         command = context.command(self.command)
         servers = context.number(self.servers)
-        retry = context.truth(self.retry) or context.run_state.edition.always_retries
+        retry = context.truth(self.retry) or context.run_state.edition.tester.always_retries
         index = context.group.agree(command, servers, retry)
         if self.index is not None and not allows(allowed := context.value(self.index), index):
             raise context.fail(

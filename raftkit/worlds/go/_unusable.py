@@ -11,6 +11,7 @@ from raftkit.course.editions import folders_of
 from raftkit.course.forks import fork_of
 from raftkit.course.go.reader import GoReader
 from raftkit.course.go.syntax import find, message_fields
+from raftkit.course.testers import Tester
 
 _METHODS = {
     "Kill": "",
@@ -69,11 +70,13 @@ def unusable_results(reader: GoReader, package: Path) -> Unusable | None:
     return None
 
 
-def unusable_for_snapshots(reader: GoReader, package: Path) -> Unusable | None:
+def unusable_for_snapshots(reader: GoReader, package: Path, tester: Tester) -> Unusable | None:
     """Find what keeps raftkit's service from taking or installing snapshots."""
     return (
         unusable_method(reader, package, "Snapshot")
-        or unusable_method(reader, package, "CondInstallSnapshot")
+        or (
+            unusable_method(reader, package, "CondInstallSnapshot") if tester.asks_before_installing else None
+        )
         or _missing(_fields(reader, package), _SNAPSHOT_FIELDS)
     )
 

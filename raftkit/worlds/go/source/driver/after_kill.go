@@ -21,6 +21,8 @@ const (
 	watchedSeconds = 8
 	// A goroutine that has run in so many of these seconds, and is still there, loops. A long sleeper runs once and ends.
 	leastSeconds = 3
+	// The limit for a test. The course's tester waits for Kill.
+	killSeconds = 120
 	// Far more than a Raft of the lab has; a library may lead to the whole heap.
 	mostValues = 500_000
 )
@@ -41,6 +43,7 @@ func (w *world) bury(countsEntries bool) list {
 		}
 	}
 	running := w.survivors(servers)
+	stuckKill := w.stuckKill()
 	remains := packer{}
 	for i, s := range servers {
 		threads := list{}
@@ -52,11 +55,11 @@ func (w *world) bury(countsEntries bool) list {
 			}
 		}
 		hidden, holder := held[i].hidden()
-		remains.table(7)
+		remains.table(8)
 		remains.fields([]field{
 			{"server", s.number}, {"threads", threads}, {"entries", held[i].entries},
 			{"hidden", hidden}, {"hidden_by", clip(holder)},
-			{"stuck_start", s.stuckStart()}, {"start_raised", clip(s.startPanic)},
+			{"stuck_start", s.stuckStart()}, {"start_raised", clip(s.startPanic)}, {"stuck_kill", stuckKill},
 		})
 	}
 	return list{len(servers), remains}
@@ -65,7 +68,7 @@ func (w *world) bury(countsEntries bool) list {
 // survivors kills the servers that have a Kill, lets time pass, and returns their goroutines that keep running.
 func (w *world) survivors(servers []*server) []goroutine {
 	killed := slices.DeleteFunc(slices.Clone(servers), func(s *server) bool {
-		return s.kv == nil && (!s.isMade() || s.killer() == nil)
+		return s.kv == nil && (!s.isMade() || s.killer() == nil || !s.tester.callsKill)
 	})
 	if len(killed) == 0 {
 		return nil
@@ -73,13 +76,13 @@ func (w *world) survivors(servers []*server) []goroutine {
 	for _, s := range servers {
 		s.isBuried = true
 		w.take(map[string]interface{}{"type": "KillServer", "server": s.number})
-		select {
-		case s.taken <- struct{}{}:
-		default:
-		}
+		s.releaseService()
 	}
 	for call, answer := range w.calls {
 		w.close(call, answer)
+	}
+	if !killed[0].isWatchedAfterKill {
+		return nil
 	}
 	turns, seconds := map[uint64]uint8{}, map[uint64]int{}
 	for second := 1; second <= graceSeconds+watchedSeconds; second++ {
@@ -98,6 +101,25 @@ func (w *world) survivors(servers []*server) []goroutine {
 	return w.goroutines(func(s *server, goid uint64, _ question) bool {
 		return seconds[goid] >= leastSeconds && slices.Contains(killed, s)
 	})
+}
+
+// stuckKill waits for all calls of Kill, also those at crashes. It returns one that does not end, or else nil.
+func (w *world) stuckKill() interface{} {
+	isKill := func(s *server, _ uint64, q question) bool {
+		return q.name == killCall && s.tester.isOfCourse && !s.hasLostDisk
+	}
+	// Most calls take no time. The test then ends at once, before other goroutines can fail, as it does in the lab.
+	for began, pause := now(), time.Nanosecond; ; pause = min(2*pause+time.Microsecond, time.Second) {
+		time.Sleep(pause)
+		sendBeat()
+		open := w.goroutines(isKill)
+		if len(open) == 0 {
+			return nil
+		}
+		if now()-began > int64(killSeconds*time.Second) {
+			return open[0].asStuck()
+		}
+	}
 }
 
 const lateStart = "Start after Kill"
@@ -122,13 +144,18 @@ func (s *server) startAfterKill() {
 func (s *server) stuckStart() interface{} {
 	for _, each := range s.world.goroutines(func(of *server, _ uint64, q question) bool { return of == s && q.name == lateStart }) {
 		if strings.Contains(each.state, "Mutex") {
-			thread := packer{}
-			thread.table(4)
-			thread.fields([]field{{"server", s.number}, {"name", each.name}, {"waits_for", each.state}, {"stack", clip(each.stack)}})
-			return raw(thread)
+			return each.asStuck()
 		}
 	}
 	return nil
+}
+
+// asStuck returns a goroutine as a StuckThread.
+func (g goroutine) asStuck() raw {
+	thread := packer{}
+	thread.table(4)
+	thread.fields([]field{{"server", g.server.number}, {"name", g.name}, {"waits_for", g.state}, {"stack", clip(g.stack)}})
+	return raw(thread)
 }
 
 // asSurvivor names a goroutine by its outermost function, and gives the place where it waits.

@@ -48,6 +48,7 @@ func (m *machine) create(message map[string]interface{}, ends Ends) {
 				m.outOfShape("StartKVServer has returned without a Raft", "a StartKVServer that calls raft.Make")
 				return
 			}
+			m.world.addServices(append([]interface{}{m.rf}, m.parts...)...)
 		}
 		lifecycle.step()
 		close(m.made)
@@ -119,8 +120,7 @@ func (m *machine) awaits(call int64, answer chan []byte) (done func()) {
 
 // kill calls Kill of each part. The edition of 2026 has none: there the tester ends a process.
 func (m *machine) kill() {
-	// A failed save has cut it off already, and has ended a goroutine that may hold a lock. Then no call can return.
-	hasLostDisk := m.cut.Swap(true)
+	m.cut.Store(true)
 	m.watchCut()
 	var awaited map[int64]chan []byte
 	m.world.locked(func() {
@@ -134,7 +134,7 @@ func (m *machine) kill() {
 	for call, answer := range awaited {
 		m.world.close(call, answer)
 	}
-	m.spawn("Kill", func() {
+	m.spawn(killCall, func() {
 		lifecycle.step()
 		defer lifecycle.step()
 		for _, part := range m.parts {
@@ -144,7 +144,7 @@ func (m *machine) kill() {
 		}
 	})
 	time.AfterFunc(afterKill, func() {
-		if theService.CallsEndAtKill && !hasLostDisk {
+		if theService.CallsEndAtKill && !m.hasLostDisk {
 			m.checkCallsHaveEnded()
 		}
 		m.isStopped.Store(1)

@@ -35,6 +35,8 @@ type world struct {
 	calls   map[int64]chan []byte
 	call    int64
 	asked   map[uint64]question
+
+	dispatch dispatch
 }
 
 // Run is the program's main function.

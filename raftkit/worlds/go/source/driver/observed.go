@@ -95,7 +95,7 @@ func (Observer) Installs(agrees bool) {
 
 func (m *machine) received(message reflect.Value) {
 	m.settleOffer()
-	m.watchApply(message)
+	m.watchApply(appliedIndex(message))
 	if index, isCommand := commandIndex(message); isCommand {
 		m.applied = index
 		m.emit("ApplySeen", append(m.from(), field{"index", index}, field{"command", view(fieldOf(message, "Command"))})...)

@@ -16,6 +16,9 @@ import (
 // A call of a killed server fails after this time: the lab's network takes up to twice as long.
 const unheardCall = 50 * time.Millisecond
 
+// The name of the goroutine that calls Kill.
+const killCall = "Kill"
+
 // A server is one incarnation. After a crash its goroutines live on behind cut ends, until they call a peer: what they
 // still say is heard by nobody.
 type server struct {
@@ -26,9 +29,10 @@ type server struct {
 	servers     int
 	world       *world
 	cut         atomic.Bool
-	isBuried    bool // the test is over: its calls fail, as in the lab, and end no goroutine
-	isSlow      bool // its goroutines are held at slow places
-	lab              // once it is made
+	isInKill    atomic.Bool // its Kill has not returned, and may wait for its other goroutines
+	isBuried    bool        // the test is over: its calls fail, as in the lab, and end no goroutine
+	isSlow      bool        // its goroutines are held at slow places
+	lab                     // once it is made
 	made        chan struct{}
 	taken       chan struct{}
 	snapshots   atomic.Int32  // calls of Snapshot that have not returned
@@ -36,9 +40,12 @@ type server struct {
 	caller      sequence      // the service of a Raft, or the client of a clerk
 	savesLeft   atomic.Int64  // until one fails; below 0 none does
 
-	checksSnapshots   bool
-	isCalledAfterKill bool
-	startPanic        string // of that call
+	tester             tester
+	hasLostDisk        bool // a failed save has ended a goroutine, which may hold a lock; then no call can return
+	checksSnapshots    bool
+	isWatchedAfterKill bool
+	isCalledAfterKill  bool
+	startPanic         string // of that call
 }
 
 func (s *server) nameOf(machine int64) string {
@@ -113,11 +120,7 @@ func (w *world) take(m map[string]interface{}) {
 		s.cut.Store(true)
 		s.watchCut()
 		w.locked(func() { delete(w.servers, int(s.number)) })
-		if s.isMade() {
-			if kill := s.killer(); kill != nil {
-				s.spawn("Kill", func() { lifecycle.do(kill) })
-			}
-		}
+		s.kill()
 	case "Start":
 		offered := commandOf(m["command"].([]byte))
 		s.ask("Start", m["call"].(int64), func() raw {
@@ -158,7 +161,26 @@ func (w *world) take(m map[string]interface{}) {
 	}
 }
 
-// create starts a server: its service first, because Make may already send to it.
+// kill calls Kill. Until that returns, the server's calls fail and its messages are taken, as in the lab.
+func (s *server) kill() {
+	if !s.tester.callsKill {
+		s.isStopped.Store(1) // the tester ends a process
+		return
+	}
+	if !s.isMade() || s.killer() == nil {
+		return
+	}
+	s.isInKill.Store(s.tester.isOfCourse)
+	s.spawn(killCall, func() {
+		lifecycle.do(s.killer())
+		s.isInKill.Store(false)
+	})
+	if s.tester.isOfCourse {
+		s.releaseService()
+	}
+}
+
+// create starts a server, and its service.
 func (w *world) create(m map[string]interface{}) {
 	s := &server{
 		number: m["server"].(int64), incarnation: m["incarnation"].(int64), servers: int(m["servers"].(int64)), world: w,
@@ -166,6 +188,8 @@ func (w *world) create(m map[string]interface{}) {
 	}
 	s.savesLeft.Store(-1)
 	s.isCalledAfterKill, _ = m["is_called_after_kill"].(bool)
+	s.tester = testerOf(m)
+	s.isWatchedAfterKill = m["is_watched_after_kill"] == true
 	s.checksSnapshots = m["checks_snapshots"] == true
 	watchOnlyFields(m["fields_only"] == true)
 	created = append(created, incarnation{s.number, s.incarnation})
@@ -185,12 +209,18 @@ func (w *world) create(m map[string]interface{}) {
 	}
 	prepared := theLab.Prepare(ends, int(s.number), s.disk(m), firstVoters(m))
 	s.watch(prepared.ApplyCh)
-	go s.serve(prepared.Receive)
+	go func() {
+		if !s.tester.readsDuringMake {
+			<-s.made
+		}
+		s.serve(prepared.Receive)
+	}()
 	s.spawn("Make", func() {
 		lifecycle.step()
 		rf, start, state := prepared.Make()
 		watchMade(rf)
 		s.lab = lab{rf, start, state}
+		w.addServices(rf)
 		lifecycle.step()
 		close(s.made)
 		if !s.cut.Load() {
@@ -235,6 +265,7 @@ var siteOfSave = func() string { return "" }
 
 // loseDisk lets a save fail. A lab's persister cannot say so: the server goes down, as if the save had panicked.
 func (s *server) loseDisk() {
+	s.hasLostDisk = true
 	s.emit("SaveFailed", s.from()...)
 	s.emit("ServerRaised", append(s.from(),
 		field{"verdict", "crashed"}, field{"kind", "DiskError"}, field{"summary", "a save has failed"},
@@ -257,12 +288,13 @@ func (s *server) call(target int, timeout time.Duration, method string, args int
 	if s.cut.Load() {
 		return s.failsUnheard()
 	}
+	s.checkCall(method, args)
 	name := method[strings.LastIndex(method, ".")+1:]
 	if s.kv != nil {
 		name = s.kv.sentName(method)
 	}
 	var data bytes.Buffer
-	if err := gob.NewEncoder(&data).Encode(args); err != nil {
+	if err := gob.NewEncoder(&data).Encode(args); err != nil && !s.tester.ignoresGobErrors {
 		panic(fmt.Sprintf("the arguments of %s cannot be sent: %v", method, err))
 	}
 	w, shown, answer, number := s.world, view(args), make(chan []byte, 1), int64(0)
@@ -301,9 +333,9 @@ func (s *server) call(target int, timeout time.Duration, method string, args int
 	return true
 }
 
-// failsUnheard lets a killed service go on, as in the lab: its Kill may wait for the goroutine that calls.
+// failsUnheard lets a killed server go on where its Kill may wait for the goroutine that calls.
 func (s *server) failsUnheard() bool {
-	if s.kv == nil && !s.isBuried || s.isStopped.Load() != 0 {
+	if s.kv == nil && !s.isBuried && !s.isInKill.Load() || s.isStopped.Load() != 0 {
 		runtime.RaftkitEnd()
 	}
 	time.Sleep(unheardCall)
@@ -364,23 +396,16 @@ func (s *server) handle(call int64, line int64, source int64, method string, arg
 			return
 		}
 		wanted := handler.Type().In(0)
-		isPointer := wanted.Kind() == reflect.Ptr
-		if isPointer {
-			wanted = wanted.Elem()
-		}
 		value := reflect.New(wanted)
-		if err := gob.NewDecoder(bytes.NewReader(args)).DecodeValue(value); err != nil {
+		if err := gob.NewDecoder(bytes.NewReader(args)).DecodeValue(value); err != nil && !s.tester.ignoresGobErrors {
 			panic(fmt.Sprintf("the arguments of %s cannot be read into a %v: %v", method, wanted, err))
 		}
 		for name, number := range numbers { // a name that the request lacks panics, and ends the side run
-			target := value.Elem().FieldByName(name)
+			target := reflect.Indirect(value.Elem()).FieldByName(name)
 			target.Set(reflect.ValueOf(number).Convert(target.Type()))
 		}
-		if !isPointer {
-			value = value.Elem()
-		}
 		reply := reflect.New(handler.Type().In(1).Elem())
-		handler.Call([]reflect.Value{value, reply})
+		handler.Call([]reflect.Value{value.Elem(), reply})
 		var data bytes.Buffer
 		if err := gob.NewEncoder(&data).EncodeValue(reply); err != nil {
 			panic(fmt.Sprintf("the reply of %s cannot be sent: %v", method, err))

@@ -10,13 +10,11 @@ import (
 // and has returned from the Snapshot that it calls in between.
 func (s *server) serve(next func() (interface{}, bool)) {
 	for message, isOpen := next(); isOpen; message, isOpen = next() {
-		if s.isBuried {
+		if s.isBuried || s.isInKill.Load() {
 			continue
 		} else if s.cut.Load() {
 			return
 		}
-		s.watchApply(reflect.ValueOf(message))
-		s.caller.step()
 		s.apply(reflect.ValueOf(message))
 		<-s.taken
 		for s.snapshots.Load() > 0 {
@@ -25,27 +23,38 @@ func (s *server) serve(next func() (interface{}, bool)) {
 	}
 }
 
+// releaseService lets the service go on without the harness, which has ended its own.
+func (s *server) releaseService() {
+	select {
+	case s.taken <- struct{}{}:
+	default:
+	}
+}
+
 // apply hands on a message. Its fields are found by their names: older editions have fewer, students add others.
 func (s *server) apply(message reflect.Value) {
+	takenFor, index := s.tester.read(message, s.checksSnapshots)
+	s.watchApply(index, takenFor == asSnapshot)
+	s.caller.step()
 	// The check before the build sees neither types nor what another package declares. Snapshots only cost their tests.
 	if lacking := lackingField(message); lacking != "" && !flagOf(message, "SnapshotValid") {
 		s.outOfShape("ApplyMsg has no field `"+lacking+"`", lacking, field{"variant", "ApplyMsg"})
 		return
 	}
-	if index, isCommand := commandIndex(message); isCommand {
+	if takenFor == asCommand {
 		s.emit("ApplyMessage", append(s.from(),
 			field{"index", index}, field{"command", view(fieldOf(message, "Command"))})...)
 		return
 	}
 	s.reportLacking(message)
 	isReadable := hasNumberField(message, "SnapshotIndex") && hasBytesField(message, "Snapshot")
-	if !flagOf(message, "SnapshotValid") || (s.checksSnapshots && !isReadable) {
-		s.taken <- struct{}{} // nothing that the service could use, so it ignores the message
+	if takenFor == asNothing || (s.checksSnapshots && !isReadable) {
+		s.releaseService() // nothing that the service could use, so it ignores the message
 		return
 	}
 	data := bytesOf(message, "Snapshot")
-	term, index := numberOf(message, "SnapshotTerm"), numberOf(message, "SnapshotIndex")
-	if s.isMade() {
+	term := numberOf(message, "SnapshotTerm")
+	if s.tester.asksBeforeInstalling && s.isMade() {
 		runtime.RaftkitSetLabel(unsafe.Pointer(s))
 		agrees, isKnown := s.installs(int(term), int(index), data)
 		runtime.RaftkitSetLabel(nil)
@@ -56,7 +65,7 @@ func (s *server) apply(message reflect.Value) {
 				field{"variant", "CondInstallSnapshot"})
 		}
 		if !agrees {
-			s.taken <- struct{}{}
+			s.releaseService()
 			return
 		}
 	}

@@ -1,7 +1,6 @@
 package driver
 
 import (
-	"reflect"
 	"slices"
 	"strings"
 	"unsafe"
@@ -46,9 +45,8 @@ func (s *server) watchCut() {
 	}
 }
 
-func (s *server) watchApply(message reflect.Value) {
+func (s *server) watchApply(index int64, isSnapshot bool) {
 	if recorder != nil {
-		index, isSnapshot := appliedIndex(message)
 		recorder.Takes(unsafe.Pointer(s), index, isSnapshot)
 	}
 }
