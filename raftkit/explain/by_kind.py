@@ -51,7 +51,7 @@ _NO_PROGRESS = (
     elections.vote_refused,
     elections.split_votes,
 )
-_MISPLACED = (applying.index_returned_twice, applying.command_appended_twice)
+_MISPLACED = (applying.index_returned_twice, applying.command_appended_twice, applying.own_command)
 _WRONG_ENTRY = (logs.contradicted_entry, terms.old_term_accepted)
 _TWO_LEADERS = (votes.leader_without_votes, votes.voted_twice)
 

@@ -28,7 +28,7 @@ RUN_OPTIONS = {
     "its own process.",
     "--oracles": "Which checks to run. By default, raftkit checks every message against Raft's rules, and may also "
     "check each server's state (term, vote, log) in some runs. all: check the state in every passing run. "
-    "lab: make only the checks of the course's tests.",
+    "lab: make only the checks of the course's tests; a Go lab gets the verdict of its own tester.",
     "--preempt": "Python only. Allow a thread switch after any line of code.",
     "--no-held-calls": "Some tests delay an RPC before its arguments are serialized, to catch code that "
     "changes the arguments meanwhile. This option turns those delays off, as grade always does.",

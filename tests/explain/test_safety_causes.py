@@ -283,6 +283,12 @@ def test_a_command_is_in_the_log_as_often_as_start_accepted_it(starts: int, name
     assert story.apply(0, 1, 11).apply(0, 2, 11).cause("WrongIndex").cause == name
 
 
+@pytest.mark.parametrize(("first", "name"), [(None, "own_command"), (10, "")])
+def test_a_command_that_no_client_sent_moves_the_others(first: int | None, name: str) -> None:
+    story = Story().start(0, 10, 1, 1).start(0, 11, 2, 2)
+    assert story.apply(0, 1, first).apply(0, 2, 11).cause("WrongIndex").cause == name
+
+
 @pytest.mark.parametrize("is_sent", [False, True])
 def test_an_old_snapshot_came_from_the_leader_or_from_the_service(is_sent: bool) -> None:
     story = Story().compacts(1, 3).apply(1, 4, 14)

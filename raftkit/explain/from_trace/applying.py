@@ -104,6 +104,21 @@ def command_appended_twice(context: FailureContext) -> Iterator[Cause]:
             yield _command_appended_twice_cause(first, event)
 
 
+def own_command(context: FailureContext) -> Iterator[Cause]:
+    """A server applied a command of its own, such as a no-op, so that the clients' commands got later indexes."""
+    starts = context.history.starts
+    offered = {repr(start.command) for start in starts}
+    # A command can be applied before its start() has returned, but hardly after a later one has.
+    last_index = max((start.index for start in starts), default=0)
+    for event in context.history.all(Applied):
+        if event.index < last_index and repr(event.command) not in offered:
+            text = f"{who(event)}: it applied {short_repr(event.command)} at index {event.index}, which no client sent"
+            advice = (
+                "add no entry of your own to the log, such as a no-op: the course's tests count the indexes"
+            )
+            yield Cause("own_command", (event.server,), text, advice, event)
+
+
 # -- snapshots ---------------------------------------------------------------------
 
 
