@@ -9,7 +9,7 @@ A lab is of 2016 or 2017 if ``ApplyMsg`` has ``Index`` and no ``CommandValid``. 
 snapshots (without a tester: if ``ApplyMsg`` and ``Raft`` have none), and of 2020 if it also has ``bytesTotal`` or
 imports ``../labrpc``. It is of 2021 if its tester reads snapshots but has no ``ingestSnap`` (without a tester: if
 ``CondInstallSnapshot`` does more than return true). Any other lab is of 2022 if its tester calls
-``CondInstallSnapshot`` (without a tester: if ``Raft`` has it), and else of 2023 or later.
+``CondInstallSnapshot`` (without a tester: if ``Raft`` has it, and the module is not 6.5840), and else of 2023 or later.
 """
 
 from collections.abc import Callable, Mapping

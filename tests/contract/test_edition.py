@@ -45,6 +45,7 @@ def edition(folder: Path, code: str, *tests: str, make: str = MAKE) -> Edition:
         (SNAPSHOTS + ASKS, "Mine", 2021, "2A", True),
         (SNAPSHOTS + ASKS + TESTER_2022, "InitialElection2A", 2022, "2A", True),
         (SNAPSHOTS + AGREES, "Mine", 2022, "2A", True),
+        ('import "6.5840/labrpc"\n' + SNAPSHOTS + ASKS, "Mine", 2023, "2A", True),
         (MESSAGE + TESTER_2023, "InitialElection2A", 2023, "2A", True),
         (SNAPSHOTS + ASKS + TESTER_2023, "InitialElection2A", 2023, "2A", True),
         (SNAPSHOTS + TESTER_2023, "InitialElection3A", 2024, "3A", True),

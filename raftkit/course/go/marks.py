@@ -57,7 +57,8 @@ class Marks:
         else:
             own = self.declared & {"Raft.Snapshot", "Raft.CondInstallSnapshot"}
             self.has_snapshots = not fields or "SnapshotValid" in fields or bool(own)
-            self.asks_before_installing = "Raft.CondInstallSnapshot" in own
+            # The course has had the number 6.5840 since 2023. A lab may have kept the method from an earlier year.
+            self.asks_before_installing = "Raft.CondInstallSnapshot" in own and not self.has('"6.5840/')
         is_of_2021 = tests_snapshots and "ingestSnap" not in methods
         self.is_after_2021 = self.has_snapshots and not self.has_old_message and not is_of_2021
 
