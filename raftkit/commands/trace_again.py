@@ -148,7 +148,9 @@ def _run_suite(stored: UntracedRuns, run: UntracedRun, scratch: Path) -> Result:
         request = RunRequest(
             suite=run.suite,
             test=run.test,
-            implementation=child.check(stored.implementation.spec, isolate=stored.mode.isolate),
+            implementation=child.check(
+                stored.implementation.spec, isolate=stored.mode.isolate, as_graded=stored.mode.is_as_graded
+            ),
             seed=run.seed,
             limits=stored.limits,
             mode=stored.mode,

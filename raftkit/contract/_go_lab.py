@@ -22,6 +22,11 @@ BUILT = (".go", ".s", ".h", ".syso")
 MOST_FILES = 2_000
 """Of a module. The course's has about a hundred; one with vendor/ may have more than a build uses."""
 _MODULE = re.compile(r'^[ \t]*module[\s(]+"?((?:(?!//)[^\s"])+)', re.MULTILINE)  # module 6.5840
+_TRACES = {
+    "type Raft": ("raft", "raft.go", re.compile(r"^func \(\w+ \*Raft\)", re.MULTILINE)),
+    "StartKVServer": ("kvraft", "server.go", re.compile(r"^\w* ?StartKVServer\b", re.MULTILINE)),
+}
+"""For a declaration: the course's lab and file with it, and what is left of it in a text that does not parse."""
 WANTED = "the folder of the lab's Go package raft (raft.go with `type Raft struct`). Keep that folder inside the lab"
 
 
@@ -154,7 +159,19 @@ def raft_file(folder: Path) -> Path | None:
 
 
 def _declaring(files: Iterable[GoFile], name: str) -> Path | None:
-    return next((file.path for file in files if name in file.declared), None)
+    """Find the file with a declaration, or else the course's file in which a syntax error seems to hide it.
+
+    Only a build can tell, so that file must count as a lab.
+    """
+    files = list(files)
+    for file in files:
+        if name in file.declared:
+            return file.path
+    lab, file_name, trace = _TRACES[name]
+    for path in (file.path for file in files):
+        if path.name == file_name and is_package(path.parent, lab) and trace.search(text.read_text(path)):
+            return path
+    return None
 
 
 def _usual_places() -> list[str]:

@@ -121,8 +121,6 @@ class SaveCrash:
 
 
 CRASHES_CUT_SHORT = "the time for crashes has ended: some kinds of save may have had none"
-PERSISTER_REPLACED = "raftkit tests with the lab's file"
-"""Ends the warning on a Persister that behaves differently from the course's."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

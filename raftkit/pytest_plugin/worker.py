@@ -137,7 +137,11 @@ class PytestWorker:
     def _check_implementation(self) -> None:
         """Before the first run, let the child try to load the implementation."""
         if not self._has_checked_implementation:
-            self._child.check(self._settings.spec, isolate=self._settings.mode.isolate)
+            self._child.check(
+                self._settings.spec,
+                isolate=self._settings.mode.isolate,
+                as_graded=self._settings.mode.is_as_graded,
+            )
             self._has_checked_implementation = True
 
     def _run_and_explain(self, position: int, request: RunRequest) -> Result:

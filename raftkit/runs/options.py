@@ -30,8 +30,8 @@ RUN_OPTIONS = {
     "check each server's state (term, vote, log) in some runs. all: check the state in every passing run. "
     "lab: make only the checks of the course's tests; a Go lab gets the verdict of its own tester.",
     "--preempt": "Python only. Allow a thread switch after any line of code.",
-    "--no-held-calls": "Some tests delay an RPC before its arguments are serialized, to catch code that "
-    "changes the arguments meanwhile. This option turns those delays off, as grade always does.",
+    "--no-held-calls": "Run as grade does. No test delays an RPC before its arguments are serialized, which catches "
+    "code that changes the arguments meanwhile. A Go lab gets raftkit's Persister instead of its own.",
     "--race": "Find data races between threads or goroutines. For Python, this also turns on --preempt.",
     "--fail-on-warnings": "Also fail if a passing run breaks a rule of Raft (a finding), or gets a warning about "
     "poor behaviour, such as too many heartbeats.",

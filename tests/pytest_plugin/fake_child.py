@@ -41,9 +41,9 @@ def run_case(request, *, on_log, on_failure):
     return result
 
 
-def check(implementation, isolate):
+def check(implementation, isolate, as_graded):
     if isolate:
-        return load_harness()[1](implementation, isolate)
+        return load_harness()[1](implementation, isolate, as_graded)
     module = runpy.run_path(implementation)
     if "behave" not in module:
         raise ContractError(

@@ -291,7 +291,9 @@ class Grader:
     ) -> str:
         """Return the command for a student, who has the submission and perhaps the suite, and needs no isolation."""
         limits, seed = self._rubric.limits, line.seed
-        mode = replace(self._mode, isolate=False, apart=self._mode.apart and not line.comparison)
+        mode = replace(
+            prepared.mode(self._mode), isolate=False, apart=self._mode.apart and not line.comparison
+        )
         repeat = repeat_command([command(test)], prepared.implementation, seed, run_options(limits, mode))
         if test.test.lab:
             repeat = repeat_gotest(
@@ -311,7 +313,7 @@ class Grader:
         if any(test.sees in (Visibility.POINTS, Visibility.NOTHING) for test in tests):
             return ""
         names, seed = [command(test) for test in tests], overrun.summary.seed
-        limits, mode = self._rubric.limits, replace(self._mode, isolate=False)
+        limits, mode = self._rubric.limits, replace(prepared.mode(self._mode), isolate=False)
         total = ["--total-limit", duration_text(self._rubric.total_ns / SECOND)]  # labs differ in its default
         if lab := tests[0].test.lab:
             options = gotest_options(limits, course_mode(mode, calm=self._rubric.calm))

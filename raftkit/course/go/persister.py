@@ -1,18 +1,92 @@
-"""Makes room for raftkit's Persister in the package that declares the lab's. No line moves.
+"""Edits the source of a lab's Persister, so that it reports its saves, or makes room for raftkit's. No line moves.
 
-The file with the lab's type cannot simply be hidden: students have put helpers and methods of ``Raft`` into it. So that
-type gets another name, and keeps its methods. Methods that a student has added can go over to raftkit's type instead,
-and so can fields. Each start of a server gets a new Persister, so these fields keep nothing across a crash.
+To make room, the file with the lab's type cannot simply be hidden: students have put helpers and methods of ``Raft``
+into it. So that type gets another name, and keeps its methods. Methods that a student has added can go over to
+raftkit's type instead, and so can fields. Each start of a server gets a new Persister, so these fields keep nothing
+across a crash.
 """
 
 import re
-from collections.abc import Collection, Iterator
+from collections import defaultdict
+from collections.abc import Collection, Iterator, Sequence
+from pathlib import Path
+from typing import NamedTuple
 
-from raftkit.course.go.syntax import Edit, GoDeclaration, GoField, GoFile
+from raftkit.course.go.functions import Function, begin_functions, find_function
+from raftkit.course.go.syntax import Edit, GoDeclaration, GoField, GoFile, find
 
 OWN_MAKER, RESET = "makeSubmittedPersister", "resetAddedFields"
 """In a graded copy: the submission's ``MakePersister``, and the function that gives its values to the added fields."""
 _OF_PERSISTER = ("Persister", "MakePersister", OWN_MAKER, RESET)
+
+
+class SavedFields(NamedTuple):
+    """The names of the two fields of a Persister that survive a crash."""
+
+    state: str
+    snapshot: str
+
+
+COURSE_FIELDS = SavedFields("raftstate", "snapshot")
+
+
+def saved_fields(files: Sequence[GoFile]) -> SavedFields | None:
+    """Return the fields that a package's Persister reads its bytes from; None if it has no such Persister."""
+    struct, maker = find(files, "type Persister"), find(files, "MakePersister")
+    if struct is None or maker is None or maker.parameters:
+        return None
+    slices = {field.name for field in struct.outer_fields if field.type == "[]byte"}
+    names = []
+    for method_name in ("Persister.ReadRaftState", "Persister.ReadSnapshot"):
+        method = find_function(files, method_name)
+        if method is None:
+            return None
+        read = {used.name.removeprefix(f"{method.receiver}.") for used in method.used if "." in used.name}
+        if len(read & slices) != 1:
+            return None
+        names += read & slices
+    return SavedFields(*names)
+
+
+def with_saves_reported(files: Sequence[GoFile], fields: SavedFields) -> dict[Path, str]:
+    """Return the texts of files in which each saving method of the Persister tells the driver of its begin and end.
+
+    A method saves if it writes one of the fields, or calls a saving method that leaves the lock to its caller. The
+    course's tester can crash a server between two calls that each take the lock, so these stay two saves.
+    """
+    methods = {
+        name.removeprefix("Persister."): Function(file, declaration)
+        for file in files
+        for name, declaration in file.declared.items()
+        if name.startswith("Persister.") and declaration.body
+    }
+    written: dict[str, set[str]] = defaultdict(set)
+    callers: dict[str, set[str]] = defaultdict(set)
+    for name, method in methods.items():
+        for used in method.used:
+            owner, _, member = used.name.partition(".")
+            if owner != method.receiver:
+                continue
+            if used.is_called:
+                callers[member].add(name)
+            elif member in fields and (used.role in ("set", "change") or used.passed_to == "copy"):
+                written[name].add(member)
+
+    saving, waiting = set(written), list(written)
+    while waiting:
+        name = waiting.pop()
+        if any(used.last == "Lock" for used in methods[name].used):
+            continue
+        new_callers = callers[name] - saving
+        saving |= new_callers
+        waiting += new_callers
+
+    added = []
+    for name in sorted(saving):
+        with_snapshot = "true" if fields.snapshot in written[name] else "false"
+        state = f"&{methods[name].receiver}.{fields.state}"
+        added.append((methods[name], f"defer RaftkitBeginSave({state}, {with_snapshot})()"))
+    return begin_functions(added)
 
 
 def parts_of_persister(file: GoFile) -> list[GoDeclaration]:
@@ -78,18 +152,13 @@ def declare_added_fields(file: GoFile, added: Collection[str]) -> str:
 
 
 def _with_course_fields(file: GoFile, method: GoDeclaration, struct: GoDeclaration | None) -> Iterator[Edit]:
-    """Let a method use the fields of raftkit's type. If it writes the state or the snapshot itself, that is a save."""
+    """Let a method use the fields of raftkit's type."""
     receiver = "".join(each.name for each in method.receiver)
-    course_names, written = _course_names(struct), set[str]()
+    course_names = _course_names(struct)
     for used in file.names_in(method.body, method.end):
         of, field, *_ = [*used.name.split("."), ""]
         if of == receiver and field in course_names and file.text.startswith(f"{of}.{field}", used.start):
             yield used.start, used.start + len(f"{of}.{field}"), f"{of}.{course_names[field]}"
-            if used.role in ("set", "change") or used.passed_to == "copy":
-                written.add(course_names[field])
-    if written - {"mu"}:
-        with_snapshot = "true" if "snapshot" in written else "false"
-        yield method.body, method.body, f" defer {receiver}.raftkitSave({with_snapshot}); "
 
 
 def _course_names(struct: GoDeclaration | None) -> dict[str, str]:

@@ -136,6 +136,7 @@ class GoFile:
     Attributes:
         is_built: Whether Go builds it, by its name and its constraints.
         is_built_in_virtual_time: The same with the tag ``faketime``.
+        syntax_error: Its first, as in ``12:3: syntax error: expected '}'``; empty if it has none.
         tests: The tests, fuzz tests and examples that Go would run.
         flow: Where a path begins or ends: ``func``, ``defer func``, ``else`` or nothing at an opening brace, ``end`` at
             a closing one that no ``else`` follows, ``case``, and the keywords that jump.
@@ -145,6 +146,7 @@ class GoFile:
     text: str = ""
     is_built: bool = True
     is_built_in_virtual_time: bool = True
+    syntax_error: str = ""
     clause: GoToken | None = None
     imports: tuple[GoToken, ...] = ()
     comments: tuple[GoToken, ...] = ()

@@ -16,10 +16,11 @@ from raftkit.support.processes.own_work import Activity
 
 
 class CheckCommand(msgspec.Struct, frozen=True, tag="check"):
-    """Load this implementation and look at its shape; ``isolate`` as in a RunRequest."""
+    """Load this implementation and look at its shape; the two flags are those of a RunMode."""
 
     implementation: str
     isolate: bool = False
+    as_graded: bool = False
 
 
 class RunCommand(msgspec.Struct, frozen=True, tag="run"):

@@ -19,7 +19,7 @@ import msgspec
 
 from raftkit.errors import ContractError
 from raftkit.model import Limits, Result, RunMode, Verdict
-from raftkit.model.evidence import CRASHES_CUT_SHORT, PERSISTER_REPLACED
+from raftkit.model.evidence import CRASHES_CUT_SHORT
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient, prestarted
 from raftkit.runner.child.process import can_copy
@@ -75,9 +75,6 @@ class SuiteRuns:
             result = self._run(request)
             if not result.verdict.is_failure:
                 reason = result.failure.summary if result.failure else _cut_short(result)
-            elif any(PERSISTER_REPLACED in warning for warning in result.warnings):
-                # The Raft may rely on its own Persister, with which the lab's tests run it.
-                reason = "the lab has a modified Persister, but these runs use the course's original"
             elif CrashTrials(request, result, self._run).needs_crashes():
                 broke = failure_signature(result, request.implementation)
             else:

@@ -295,7 +295,9 @@ def run_and_examine(request: RunRequest, about: RunInfo) -> Result:
     """Make a run in a runner child of its own, and find the line if it fails."""
     with closing(RunnerClient()) as child:
         child.start()
-        spec = child.check(request.implementation, isolate=request.mode.isolate)
+        spec = child.check(
+            request.implementation, isolate=request.mode.isolate, as_graded=request.mode.is_as_graded
+        )
         request = replace(request, implementation=spec)
         return child.examine(request, child.run(request, about))
 

@@ -44,7 +44,7 @@ class NeededAdditions:
             is_method = name.startswith("Persister.")
             if is_for_tests(file) or (file.path.parent == survey.package and not is_method):
                 continue
-            self.files.update(_with_companions(file.path, survey))
+            self.files.update(with_companions(file.path, survey))
             if is_method:
                 self.methods.add(name)
         if before != (len(self.files), len(self.methods)):
@@ -56,7 +56,7 @@ class NeededAdditions:
         return self.is_given_up
 
 
-def _with_companions(file: Path, survey: Survey) -> list[Path]:
+def with_companions(file: Path, survey: Survey) -> list[Path]:
     """A package of the student's own stays whole: an ``init`` in another file may fill the variables of this one."""
     folder = file.parent
     if folder == survey.package or is_package(folder, *TESTER_PACKAGES) or is_network(folder):

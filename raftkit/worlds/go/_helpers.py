@@ -65,9 +65,7 @@ def ask_helper(program: Path, request: object, answer: type[_T], folder: Path, *
     given, result = folder / "request", folder / "result"
     given.write_bytes(msgspec.msgpack.encode(request))
     arguments, settings = [str(given), str(result)], runtime_settings(Clock.VIRTUAL, Limits())
-    code, said = run_helper(
-        program, arguments, settings, folder, HELPER_SECONDS, is_ours=True, isolate=isolate
-    )
+    code, said = run_helper(program, arguments, settings, folder, HELPER_SECONDS, isolate=isolate)
     if code:
         raise ContractError(
             "raftkit cannot read this package",

@@ -159,19 +159,13 @@ def run_helper(
     folder: Path,
     seconds: int,
     *,
-    is_ours: bool,
     isolate: bool,
 ) -> tuple[int, str]:
-    """Run a program that was built for virtual time; return its exit code and its stderr, untrusted.
-
-    Args:
-        is_ours: Whether it has none of the lab's code. Only then do its files stay in ``folder``.
-    """
+    """Run a program of raftkit's that was built for virtual time; return its exit code and its stderr, untrusted."""
     seed = bytes(32)  # in virtual time a program begins by reading its seed
     if not isolate:
         code, said = _run_here([str(program), *arguments], seed, settings, folder, seconds)
-        if is_ours:
-            check_machine(code, said, folder)
+        check_machine(code, said, folder)
         return code, said
     order = SpawnRequest(
         path=str(program.resolve()),
@@ -184,11 +178,9 @@ def run_helper(
         memory_bytes=RESERVED_BYTES + STEP_BYTES,
         cpu_seconds=seconds,
         tools=[],
-        command=Command(list(arguments), settings, str(folder), is_build=is_ours),
+        command=Command(list(arguments), settings, str(folder), is_build=True),
     )
-    if is_ours:
-        return _run_step(order, seed, seconds, folder)[:2]
-    return run_command(order, given=seed, seconds=seconds, folder_bytes=FOLDER_BYTES)[:2]
+    return _run_step(order, seed, seconds, folder)[:2]
 
 
 @own_work()

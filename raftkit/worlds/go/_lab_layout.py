@@ -54,10 +54,13 @@ def read_shape(location: Location, files: list[GoFile], module: str) -> LabLayou
     if len(given) > 4 or location.module == found[0] or not all(needed):
         raise _not_the_labs(make.file.path, signature(*make), fork)
     if foreign := [path for path in needed if not path.startswith(f"{module}/")]:
+        advice = f"import the lab's own copy of that package, by a path that begins with {module}/"
+        if "/" not in foreign[0]:  # as in a GOPATH, which the editions until 2018 use
+            advice = f"remove go.mod, which does not fit this import, or {advice}"
         raise ContractError(
             f"{fork.make} takes a type from {foreign[0]}, which is not in a folder below the module {module}",
             where=str(make.file.path),
-            advice=f"import the lab's own copy of that package, by a path that begins with {module}/",
+            advice=advice,
         )
     return LabLayout(*found)
 

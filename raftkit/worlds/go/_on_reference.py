@@ -18,7 +18,8 @@ from raftkit.course.go.text import package_files
 from raftkit.errors import ContractError
 from raftkit.support.paths import impls_dir
 from raftkit.worlds.go._lab_layout import LabLayout
-from raftkit.worlds.go._overlay import DRIVER, module_of, our_source
+from raftkit.worlds.go._our_source import our_source
+from raftkit.worlds.go._overlay import DRIVER, module_of
 from raftkit.worlds.go._replacements import Replacements
 
 _PASSED_ON = {

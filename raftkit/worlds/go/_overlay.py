@@ -1,8 +1,7 @@
 """What the build of a world sees instead of what lies on the disk: the lab's harness replaced by ours."""
 
-import json
 import re
-from collections.abc import Collection, Mapping
+from collections.abc import Collection
 from pathlib import Path
 
 import msgspec
@@ -10,15 +9,18 @@ import msgspec
 from raftkit.contract import Location, go_parts
 from raftkit.course.forks import fork_of
 from raftkit.course.go.course_files import is_harness
-from raftkit.course.go.persister import declare_added_fields, parts_of_persister, set_persister_aside
+from raftkit.course.go.persister import COURSE_FIELDS, parts_of_persister, saved_fields
 from raftkit.course.go.reader import GoReader
-from raftkit.course.go.syntax import GoFile, find
-from raftkit.course.go.text import outlines, package_files
+from raftkit.course.go.syntax import find
+from raftkit.course.go.text import package_files
 from raftkit.course.tinykv import is_tinykv
 from raftkit.model import Clock, OptionalParts
-from raftkit.worlds.go._additions import NeededAdditions
+from raftkit.worlds.go._additions import NeededAdditions, with_companions
 from raftkit.worlds.go._lab_layout import LabLayout, read_shape
-from raftkit.worlds.go._patched_stdlib import SOURCE, patch_real_time, patch_virtual_time
+from raftkit.worlds.go._our_source import our_source
+from raftkit.worlds.go._patched_stdlib import patch_real_time, patch_virtual_time
+from raftkit.worlds.go._persister import put_stand_in, watch_saves
+from raftkit.worlds.go._reader import built_edition
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._shared_modules import (
     DRIVER_MODULE,
@@ -44,10 +46,13 @@ def write_overlay(
     survey: Survey,
     left_out: Collection[Path] = (),
     additions: NeededAdditions | None = None,
+    *,
+    as_graded: bool = False,
 ) -> tuple[Replacements, Path]:
     """Write what the build sees into the survey's folder; return the replacements and the go.mod.
 
     Files that are ``left_out`` are not seen, nor are those of a harness that is known, except for ``additions``.
+    With ``as_graded``, raftkit's Persister takes the place of the lab's.
 
     Raises:
         ContractError: The toolchain is one that we do not know how to change, or the lab's shape is none.
@@ -74,27 +79,8 @@ def write_overlay(
     for file in files:
         if file.path in left_out or is_harness(file):
             seen.hide(file.path)
-    if shape.persister == location.module:
-        own, ours = reader.package(package), package / "raftkit_persister.go"
-        seen.put(ours, our_source("lab/persister.go", "raft"))
-        _make_room_for_persister(seen, own, ours, additions)
-    elif shape.persister:
-        tester = root / shape.persister.removeprefix(f"{module}/")
-        own = reader.files(path for path in package_files(tester) if path in additions.files)
-        put_package(seen, reader, tester, "persister.go", "annotations.go", kept=additions.files)
-        _make_room_for_persister(seen, own, _free_path(tester / "persister.go", additions.files), additions)
-        if shape.peers == shape.persister == shape.messages:  # no lab: an adapter for a library
-            put_package(
-                seen,
-                reader,
-                tester,
-                "adapter.go",
-                "memory.go",
-                "messages.go",
-                "parts.go",
-                "service.go",
-                kept=additions.files,
-            )
+    if shape.persister:
+        _put_persister(seen, survey, location, shape, additions, as_graded=as_graded)
     # With a method String, %v prints an end differently. So ours has one only if the lab's own has.
     if not find(survey.reader.package(network), "ClientEnd.String"):
         for path in (_free_path(network / "labrpc.go", additions.files), root / DRIVER / "main.go"):
@@ -102,19 +88,37 @@ def write_overlay(
     return seen, mod
 
 
-def _make_room_for_persister(
-    seen: Replacements, files: list[GoFile], our_path: Path, additions: NeededAdditions
+def _put_persister(
+    seen: Replacements,
+    survey: Survey,
+    location: Location,
+    shape: LabLayout,
+    additions: NeededAdditions,
+    *,
+    as_graded: bool,
 ) -> None:
-    """A method in another file than the type is the student's for certain, unless our Persister has one of its name."""
-    (ours,) = outlines({Path(): our_source("lab/persister.go", "raft")})
-    elsewhere = (file for file in files if "type Persister" not in file.declared)
-    added = additions.methods | {part.name for file in elsewhere for part in parts_of_persister(file)}
-    struct = find(files, "type Persister")
-    for file in filter(parts_of_persister, files):
-        fields = declare_added_fields(file, additions.methods)
-        seen.put(file.path, set_persister_aside(file, added - ours.declared.keys(), struct) + fields)
-        if fields:
-            seen.put(our_path, seen.read(our_path).replace("// with added fields: ", ""))
+    """Keep the lab's Persister, or put in raftkit's. Of a tester's package, only what the lab needs stays."""
+    reader = survey.reader_of(seen)
+    folder = survey.root / shape.persister.removeprefix(f"{survey.name}/")
+    files = reader.package(folder)
+    # raftkit's Raft calls the methods of one edition, whatever the service's own is.
+    is_on_reference = location.service is not None and location.service.on_reference
+    own_fields = None if as_graded or is_on_reference else saved_fields(files)
+
+    if shape.persister != location.module:
+        kept, ours = set(additions.files), ["annotations.go"]
+        if shape.peers == shape.persister == shape.messages:  # no lab: an adapter for a library
+            ours += ["adapter.go", "memory.go", "messages.go", "parts.go", "service.go"]
+            own_fields = None
+        if own_fields:
+            for file in filter(parts_of_persister, files):
+                kept.update(with_companions(file.path, survey))
+        put_package(seen, reader, folder, *ours, kept=kept)
+
+    if own_fields is None:
+        edition = built_edition(location, isolate=survey.isolate)
+        put_stand_in(seen, reader, folder, additions.methods, keeps_nil=edition.persister_keeps_nil)
+    watch_saves(seen, reader, folder, own_fields or COURSE_FIELDS)
 
 
 def _put_main(seen: Replacements, root: Path, shape: LabLayout, location: Location) -> None:
@@ -162,14 +166,6 @@ def put_package(
 
 def _free_path(path: Path, kept: Collection[Path]) -> Path:
     return path.with_name(f"raftkit_{path.name}") if path in kept else path
-
-
-def our_source(file: str, package: str, paths: Mapping[str, str] | None = None) -> str:
-    """Return a file of ``source/``, with the name of its package and the paths of its imports filled in."""
-    text = (SOURCE / file).read_text(encoding="utf-8").replace("RAFTKIT_PACKAGE", package, 1)
-    for name, path in (paths or {}).items():
-        text = text.replace(f'"RAFTKIT_{name}"', json.dumps(path))
-    return text
 
 
 def module_of(location: Location) -> str:

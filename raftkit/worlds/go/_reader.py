@@ -19,6 +19,7 @@ import msgspec
 from raftkit.contract import Edition, Location, edition_of
 from raftkit.course.go.reader import WITHOUT_GO, GoReader
 from raftkit.course.go.syntax import GoFile
+from raftkit.course.go.text import LARGEST_BYTES
 from raftkit.errors import ContractError
 from raftkit.worlds.go._cache_size import ANSWERS
 from raftkit.worlds.go._go_command import cache
@@ -47,9 +48,14 @@ def built_edition(location: Location, *, isolate: bool) -> Edition:
         ContractError: As ``edition_of``.
     """
     raft = location.raft
-    return edition_of(
-        raft, go_reader(raft.roots[0], isolate=isolate) if raft.language.is_package else WITHOUT_GO
-    )
+    if not raft.language.is_package:
+        return edition_of(raft)
+    reader = go_reader(raft.roots[0], isolate=isolate)
+    edition = edition_of(raft, reader)
+    if any(file.syntax_error for file in reader.package(raft.path.parent)):
+        # Nothing is known to be missing. So no test is refused or left out, and the build reports the error.
+        return replace(edition, has_persister=True, has_snapshots=True)
+    return edition
 
 
 def _parse(toolchain: Toolchain, isolate: bool, texts: Mapping[Path, str]) -> list[GoFile]:
@@ -94,4 +100,7 @@ def _is_kept(answer: Path, path: Path, text: str) -> bool:
 
 @lru_cache(maxsize=256)
 def _loaded(answer: Path, path: Path, text: str) -> GoFile:
-    return replace(msgspec.msgpack.decode(answer.read_bytes(), type=GoFile), path=path, text=text)
+    file = replace(msgspec.msgpack.decode(answer.read_bytes(), type=GoFile), path=path, text=text)
+    if len(text.encode(errors="replace")) >= LARGEST_BYTES:
+        return replace(file, syntax_error="")  # the parser may have seen only its beginning
+    return file

@@ -1,12 +1,14 @@
 """What a user is told if a lab cannot be built."""
 
 import re
+from collections.abc import Iterable
 from pathlib import Path, PurePosixPath
 
 from raftkit.contract import GO_ADAPTER, all_mismatches, go_module
 from raftkit.course.forks import fork_of
 from raftkit.course.go.command import go_command
 from raftkit.course.go.reader import GoReader
+from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError, Refusal
 from raftkit.worlds.go._additions import missed_declarations, missed_in
@@ -129,6 +131,14 @@ def refusal(package: Path, said: str, advice: str = "") -> ContractError:
         advice=advice,
         refusal=Refusal.COMPILE_ERROR,
     )
+
+
+def syntax_refusal(files: Iterable[GoFile], root: Path) -> ContractError | None:
+    """Return the refusal of the first file that Go cannot parse, if there is one."""
+    for file in files:
+        if file.is_built and file.syntax_error:
+            return refusal(file.path.parent, f"{file.path.relative_to(root)}:{file.syntax_error}")
+    return None
 
 
 def compiler_errors(said: str) -> str:

@@ -21,7 +21,8 @@ from raftkit.errors import ContractError
 from raftkit.model import Clock
 from raftkit.worlds.go._lab_layout import LabLayout, read_shape
 from raftkit.worlds.go._on_reference import put_reference
-from raftkit.worlds.go._overlay import DRIVER, import_paths, module_of, our_source, put_package
+from raftkit.worlds.go._our_source import our_source
+from raftkit.worlds.go._overlay import DRIVER, import_paths, module_of, put_package
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go.loop_turns import LOOPS, TIMING, in_own_file, own_files_variable, with_calls
 

@@ -4,7 +4,7 @@ A build sees neither the tester's files nor the package's tests. If the compiler
 declares, the build gets a copy of that file in which all else is blank. The helper is then the lab's own version, and
 its random numbers come from the seed, like all others.
 
-Nothing is kept that needs the tester to run: the package ``testing``, or a variable that the rest of the tester uses.
+Nothing is kept that needs the tester to run: the package ``testing``, or a variable that the rest of the tester sets.
 """
 
 import re
@@ -102,6 +102,7 @@ class _UnseenFiles:
         self._blocks_of: dict[str, set[_Block]] = defaultdict(set)
         self._words: dict[_Block, set[str]] = {}
         self._variables: set[str] = set()
+        self._written: dict[_Block, set[str]] = {}
         for file in files:
             for declaration in file.declarations:
                 self._add(file, declaration)
@@ -115,12 +116,14 @@ class _UnseenFiles:
             self._variables.add(owner)
         if block not in self._words:
             self._words[block] = set(re.findall(r"\w+", _bare_code(file, block)))
+            self._written[block] = _written_names(file, block)
 
     def copies_with(self, names: set[str]) -> dict[Path, str]:
         """Return copies of the files, with only those of the names that are helpers, and all that these use."""
         kept: set[_Block] = set()
         for name in names & self._blocks_of.keys():
             kept |= self._needed_by(name)
+        kept = self._with_initializers(kept)
         if not kept or self._needs_tester(kept):
             return {}
         copies = {}
@@ -141,6 +144,17 @@ class _UnseenFiles:
                 waiting += self._words[block]
         return needed
 
+    def _with_initializers(self, kept: set[_Block]) -> set[_Block]:
+        """Add each ``init`` that uses a kept variable, as in ``logger.SetFlags(0)``: it runs without any test."""
+        variables = {name for name in self._variables if not kept.isdisjoint(self._blocks_of.get(name, ()))}
+        added = set(kept)
+        for block in self._blocks_of.get("init", ()):
+            if not variables.isdisjoint(self._words[block]):
+                added.add(block)
+                for name in self._words[block] - {"init"}:
+                    added |= self._needed_by(name)
+        return added
+
     def _needs_tester(self, kept: set[_Block]) -> bool:
         used = set[str]().union(*(self._words[block] for block in kept))
         if "testing" in used or not used.isdisjoint(_OF_TESTER & self._blocks_of.keys()):
@@ -148,8 +162,18 @@ class _UnseenFiles:
         # If the tester sets a variable, the lab would find another value there than under `go test`.
         variables = (used & self._variables) - {"_"}
         return any(
-            not variables.isdisjoint(words) for block, words in self._words.items() if block not in kept
+            not variables.isdisjoint(names) for block, names in self._written.items() if block not in kept
         )
+
+
+def _written_names(file: GoFile, block: _Block) -> set[str]:
+    """Return the variables that a block assigns, changes, or takes the address of."""
+    written = set(re.findall(r"(?<!&)&(\w+)", _bare_code(file, block)))
+    for used in file.names_in(block.start, block.end):
+        declares_local = file.text.startswith((":=", " :="), used.end)
+        if used.role in ("set", "change") and not declares_local:
+            written.add(used.name.partition(".")[0])
+    return written
 
 
 def _bare_code(file: GoFile, block: _Block) -> str:

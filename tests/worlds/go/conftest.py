@@ -34,14 +34,15 @@ def run(child: RunnerClient, tmp_path: Path) -> Run:
         limits: Limits = LIMITS,
         **conditions,
     ) -> Result:
+        mode = mode or USUAL_MODE
         request = RunRequest(
             suite=str(ROOT / "suites" / f"{test[-2:]}.yaml"),
             test=test,
-            implementation=child.check(str(lab), isolate=bool(mode and mode.isolate)),
+            implementation=child.check(str(lab), isolate=mode.isolate, as_graded=mode.is_as_graded),
             seed=seed,
             limits=limits,
             trace_file=str(tmp_path / "trace.jsonl"),
-            mode=mode or USUAL_MODE,
+            mode=mode,
         )
         return child.run(request.under(**conditions), RunInfo(part=test[-2:], title=test, servers=0))
 

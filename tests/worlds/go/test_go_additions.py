@@ -8,10 +8,13 @@ from go_runs import Run
 from variants import NEWER_LAB, copy_lab, needs_go
 
 from raftkit.errors import ContractError
-from raftkit.model import Verdict
+from raftkit.model import RunMode, Verdict
 
 pytestmark = [needs_go, pytest.mark.slow, pytest.mark.same_path]
 
+BOTH_PERSISTERS = pytest.mark.parametrize(
+    "mode", [RunMode(), RunMode(holds_calls=False)], ids=["own", "graded"]
+)
 WRITES_THE_FIELD = """
 func (p *Persister) SaveState(state []byte) {
 	p.mu.Lock()
@@ -32,15 +35,18 @@ def rewrite(files: list[Path], pattern: str, new: str) -> None:
         file.write_text(re.sub(pattern, new, text))
 
 
-def test_a_method_that_writes_the_persisters_field_has_saved(run: Run, tmp_path: Path) -> None:
+def test_a_grading_sees_the_save_of_an_added_method_that_writes_the_field(run: Run, tmp_path: Path) -> None:
     raft = copy_lab(tmp_path) / "src/raft"
     (raft / "persister.go").write_text((raft / "persister.go").read_text() + WRITES_THE_FIELD)
     rewrite([raft / "persistence.go"], r"SaveRaftState\(", "SaveState(")
-    result = run(raft, "TestPersist12C")
+    result = run(raft, "TestPersist12C", mode=RunMode(holds_calls=False))
     assert result.verdict is Verdict.PASSED, result.reason
 
 
-def test_a_package_of_the_students_with_the_persister_stays_whole(run: Run, tmp_path: Path) -> None:
+@BOTH_PERSISTERS
+def test_a_package_of_the_students_with_the_persister_stays_whole(
+    mode: RunMode, run: Run, tmp_path: Path
+) -> None:
     raft = copy_lab(tmp_path) / "src/raft"
     (raft / "util").mkdir()
     rewrite([(raft / "persister.go").rename(raft / "util/persister.go")], "package raft", "package util")
@@ -51,11 +57,12 @@ def test_a_package_of_the_students_with_the_persister_stays_whole(run: Run, tmp_
     rewrite([raft / "raft.go"], r"\*Persister", "*util.Persister")
     rewrite([raft / "raft.go"], r'"6.824/labrpc"', '"6.824/labrpc"\n\t"6.824/raft/util"')
     rewrite([raft / "raft.go"], r"len\(rf.peers\)/2", "util.Half(len(rf.peers))")
-    result = run(raft, "TestPersist12C")
+    result = run(raft, "TestPersist12C", mode=mode)
     assert result.verdict is Verdict.PASSED, result.reason
 
 
-def test_helpers_in_the_tester_and_in_labrpc_stay(run: Run, tmp_path: Path) -> None:
+@BOTH_PERSISTERS
+def test_helpers_in_the_tester_and_in_labrpc_stay(mode: RunMode, run: Run, tmp_path: Path) -> None:
     source = copy_lab(tmp_path, NEWER_LAB) / "src"
     files = {
         "tester1/mine.go": "package tester\nfunc (p *Persister) IsEmpty() bool { return p.RaftStateSize() == p.Asked }\n",
@@ -68,7 +75,7 @@ def test_helpers_in_the_tester_and_in_labrpc_stay(run: Run, tmp_path: Path) -> N
     )
     raft = source / "raft1/raft.go"
     raft.write_text(f"{raft.read_text()}\nvar _, _ = labrpc.Retries, tester.MakePersister().IsEmpty()\n")
-    result = run(source / "raft1", "TestInitialElection2A")
+    result = run(source / "raft1", "TestInitialElection2A", mode=mode)
     assert result.verdict is Verdict.PASSED, result.reason
 
 
@@ -87,6 +94,10 @@ const seedBound = 1 << 62
 
 var tested map[string]bool
 
+var labels map[int]string
+
+func init() { labels = map[int]string{} }
+
 // makeSeed is for the testing of Raft.
 func makeSeed() int64 {
 	seed, _ := crand.Int(crand.Reader, big.NewInt(seedBound))
@@ -102,7 +113,7 @@ func randstring(n int) string {
 func noteTested(name string) { tested[name] = true }
 
 func make_config(t *testing.T) *labrpc.Network {
-	tested = map[string]bool{}
+	tested = map[string]bool{labels[0]: true}
 	return labrpc.NewNetwork()
 }
 """
@@ -120,7 +131,8 @@ def lab_that_uses(folder: Path, statement: str) -> Path:
 
 
 def test_a_lab_may_call_the_testers_helpers_and_its_seed_repeats(run: Run, tmp_path: Path) -> None:
-    raft = lab_that_uses(tmp_path, 'show("drawn", makeSeed(), randstring(8), shift)')
+    """It may also use a variable that the tester only reads, and that an init fills."""
+    raft = lab_that_uses(tmp_path, 'labels[me] = "drawn"; show(labels[me], makeSeed(), randstring(8), shift)')
 
     def drawn(seed: int) -> list[str]:
         result = run(raft, "TestInitialElection2A", seed)

@@ -124,7 +124,7 @@ def test_a_service_may_need_a_file_that_imports_testing(newer_lab: Path) -> None
 
 
 @pytest.mark.nightly
-def test_a_persister_in_which_two_fields_may_be_the_state_is_refused(lab: Path) -> None:
+def test_a_grading_refuses_a_persister_in_which_two_fields_may_be_the_state(lab: Path) -> None:
     change(lab / "src/raft/persistence.go", "persister.SaveRaftState(", "persister.SaveState(")
     assert "raft/ does not compile" in run(lab)[1]
     change(
@@ -134,7 +134,8 @@ def test_a_persister_in_which_two_fields_may_be_the_state_is_refused(lab: Path) 
     )
     method = "func (p *Persister) SaveState(b []byte) { p.saves++; p.SaveRaftState(b) }\n"
     write(lab / "src/raft", {"persister.go": method})
-    code, said = run(lab)
+    passes(lab, "TestPersist12C")
+    code, said = run(lab, FIRST, "--no-held-calls")
     assert (code, "does not compile" in said, "`raftkit gotest` runs" in said) == (4, False, True)
     assert "raft/ needs Persister.SaveState of its own raft/persister.go, which raftkit replaces" in said
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from editions import edition_2026
 from go_runs import Run
-from variants import LAB, copy_lab, needs_go
+from variants import needs_go
 
 from raftkit.model import Verdict
 
@@ -36,22 +36,6 @@ def test_harness_files_of_an_unknown_edition_are_left_out_by_name(tmp_path: Path
     (warning,) = result.warnings
     assert "raft1/monitor.go was left out" in warning
     assert "tester.MonitorClnt" in warning
-
-
-@pytest.mark.nightly
-@pytest.mark.parametrize("other", ["SaveRaftState", "SaveOnlyState"])
-def test_a_changed_persister_is_named(other: str, tmp_path: Path, run: Run) -> None:
-    """Ours takes its place, so that a failure would otherwise have no cause in sight."""
-    lab = copy_lab(tmp_path, LAB)
-    file = lab / "src" / "raft" / "persister.go"
-    saves = "\tp.snapshot = append([]byte{}, snapshot...)\n"
-    assert saves in file.read_text()
-    file.write_text(file.read_text().replace(saves, f"\tif snapshot != nil {{\n{saves}\t}}\n"))
-    file.write_text(file.read_text().replace("SaveRaftState", other))
-    result = run(lab, "TestInitialElection2A")
-    (warning,) = result.warnings
-    assert "raft/persister.go differs from the lab's file" in warning
-    assert "a save without a snapshot must remove the old snapshot" in warning
 
 
 @pytest.mark.slow

@@ -29,6 +29,7 @@ OLD_MESSAGE = [
     ("raft.go", "CommandValid: true, Command: command, CommandIndex:", "Command: command, Index:"),
     ("raft.go", "\t\t\tapplyCh <- message\n", "\t\t\tapplyCh <- ApplyMsg{UseSnapshot: true}\n\t\t\tapplyCh <- message\n"),
     ("persistence.go", "SaveRaftState(rf.encoded())\n", "SaveRaftState(rf.encoded())\n\trf.persister.SaveSnapshot(nil)\n"),
+    ("persister.go", "", "func (p *Persister) SaveSnapshot(snapshot []byte) { p.snapshot = snapshot }\n"),
 ]  # fmt: skip
 SAVES_LAST_APPLIED = [
     ("persistence.go", "rf.votedFor, rf.log}", "rf.votedFor, rf.log, rf.lastApplied}"),
@@ -99,7 +100,7 @@ def test_until_2021_a_saved_snapshot_may_have_a_form_of_its_own(edits, expected,
     """This lab also reads its persister's fields, which the package may do."""
     wraps = [
         ("persistence.go", "SaveStateAndSnapshot(rf.encoded(), rf.snapshot)", "SaveStateAndSnapshot(rf.encoded(), append([]byte{1}, rf.snapshot...))"),
-        ("persistence.go", "", "func unwrapped(ps *Persister) []byte {\n\tps.mu.Lock()\n\tdefer ps.mu.Unlock()\n\t_ = ps.raftstate\n\treturn ps.snapshot[min(1, len(ps.snapshot)):]\n}\n"),
+        ("persistence.go", "", "func unwrapped(ps *Persister) []byte {\n\tps.mu.Lock()\n\tdefer ps.mu.Unlock()\n\t_ = ps.state\n\treturn ps.snapshot[min(1, len(ps.snapshot)):]\n}\n"),
         ("raft.go", "persister.ReadSnapshot()", "unwrapped(persister)"),
     ]  # fmt: skip
     assert outcome(run(edited(tmp_path, *edits, *wraps), "TestSnapshotAllCrash2D")) == expected
@@ -259,8 +260,8 @@ def test_two_workers_build_a_lab_once(tmp_path: Path, monkeypatch: pytest.Monkey
     """The second one waits, and its progress shows that it does not hang."""
     built = []
 
-    def compile_slowly(_location, _clock, _survey, program: Path, *, race: bool) -> list[str]:
-        assert not race
+    def compile_slowly(_location, _clock, _survey, program: Path, *, race: bool, as_graded: bool) -> list[str]:
+        assert not race and not as_graded
         built.append(program)
         before = progress()
         while len(built) == 1 and progress() == before:
@@ -270,7 +271,6 @@ def test_two_workers_build_a_lab_once(tmp_path: Path, monkeypatch: pytest.Monkey
 
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
     monkeypatch.setattr(_build, "_compile", compile_slowly)
-    monkeypatch.setattr(_build, "_compare_persister", lambda *_: [])
     location = locate(str(copy_lab(tmp_path)))
     with ThreadPoolExecutor(2) as workers:
         programs = set(workers.map(build, [location] * 2, [Clock.VIRTUAL] * 2))

@@ -149,7 +149,7 @@ def test_the_taps_do_not_change_the_order_of_initialization(tmp_path):
     (source / "raft/colors.go").write_text(CALLS_AT_START)
 
     def order_in(program: Path) -> list[str]:
-        _, said = run_helper(program, [], {}, tmp_path, 60, is_ours=False, isolate=False)
+        _, said = run_helper(program, [], {}, tmp_path, 60, isolate=False)
         assert "panic: end" in said
         return [line.split()[-1] for line in said.splitlines() if "initialized " in line]
 

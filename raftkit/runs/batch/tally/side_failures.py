@@ -12,7 +12,9 @@ ANY_SEED = 1
 
 def reported_side_failure(side: SideFailure, implementation: str, mode: RunMode) -> ReportedSideFailure:
     """Add the command, with those options that reach a side run."""
-    own = RunMode(isolate=mode.isolate, clock=mode.clock, clock_factor=mode.clock_factor)
+    own = RunMode(
+        isolate=mode.isolate, clock=mode.clock, clock_factor=mode.clock_factor, holds_calls=mode.holds_calls
+    )
     names = [test_name(side.suite, side.test)]
     return ReportedSideFailure(
         side.failure, repeat_command(names, implementation, ANY_SEED, run_options(Limits(), own))

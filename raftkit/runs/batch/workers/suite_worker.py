@@ -43,7 +43,9 @@ class SuiteWorker:
         """Make one run. Before its first run, each implementation is checked."""
         try:
             if task.implementation not in self._checked:
-                self._child.check(task.implementation, isolate=task.mode.isolate)
+                self._child.check(
+                    task.implementation, isolate=task.mode.isolate, as_graded=task.mode.is_as_graded
+                )
                 self._checked.add(task.implementation)
             request = _request_for(task)
             result = self._run(task, request)

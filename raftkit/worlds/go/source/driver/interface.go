@@ -44,7 +44,7 @@ type (
 	GetState = func() (term int64, leads bool)
 )
 
-// A PreparedRaft has its persister and its applyCh, and waits for Make.
+// A PreparedRaft has its applyCh, and waits for Make.
 type PreparedRaft struct {
 	ApplyCh interface{}
 	Receive func() (message interface{}, isOpen bool)
@@ -59,13 +59,6 @@ type Peer struct {
 
 // Name is for a labrpc whose ends can be printed.
 func (p Peer) Name() string { return fmt.Sprintf("server%d", p.number) }
-
-// A Disk is what a persister is made of: see RaftkitPersister.
-type Disk struct {
-	State, Snapshot []byte
-	BeforeSave      func()
-	AfterSave       func(state []byte, snapshot []byte, both bool)
-}
 
 var (
 	theLab      Lab

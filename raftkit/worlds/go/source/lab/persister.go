@@ -2,74 +2,55 @@ package RAFTKIT_PACKAGE
 
 import "sync"
 
-// RaftkitHide is the runtime's, once the driver has set it. This package must also build with an unchanged runtime.
-var RaftkitHide = func() (show func()) { return func() {} }
-
-// A Persister stands in the place of the lab's: what is saved goes to the harness, and stays here to be read.
-// The lab's has a lock. This one hides from the race detector instead, once it has copied what it is given.
+// A Persister stands in for the lab's in a grading run, and where the lab has none that raftkit can watch. It has the
+// methods of all editions, and always copies the bytes.
 type Persister struct {
-	// These three have the lab's names: the package raft may read them.
+	// These three have the lab's names: the package raft may use them.
 	mu        sync.Mutex
 	raftstate []byte
 	snapshot  []byte
 
-	raftkitSaving func()
-	raftkitSaved  func(state []byte, snapshot []byte, both bool)
 	// with added fields: raftkitFields
 }
 
-// MakePersister returns one that is of no server.
+// MakePersister returns one in which nothing has been saved.
 func MakePersister() *Persister {
-	return (&Persister{}).Copy()
-}
-
-// RaftkitPersister returns one with what a server had saved before; saving is called before anything is saved, and may take
-// time; saved is told of all that has been.
-func RaftkitPersister(state []byte, snapshot []byte, saving func(), saved func([]byte, []byte, bool)) *Persister {
-	ps := &Persister{raftstate: state, snapshot: snapshot, raftkitSaving: saving, raftkitSaved: saved}
+	ps := &Persister{}
 	// with added fields: ps.raftkitFields = raftkitNewFields()
 	return ps
 }
 
-func raftkitCopy(data []byte) []byte { return append([]byte{}, data...) }
+func raftkitCopy(data []byte) []byte {
+	// in an edition that keeps nil: if data == nil { return nil }
+	return append([]byte{}, data...)
+}
 
 // Copy returns another with the same content.
 func (ps *Persister) Copy() *Persister {
-	return RaftkitPersister(ps.raftstate, ps.snapshot, func() {}, func([]byte, []byte, bool) {})
+	other := MakePersister()
+	other.raftstate, other.snapshot = ps.ReadRaftState(), ps.ReadSnapshot()
+	return other
 }
 
 // SaveRaftState replaces the state.
 func (ps *Persister) SaveRaftState(state []byte) {
-	state = raftkitCopy(state)
-	defer RaftkitHide()()
-	ps.raftkitSaving()
-	ps.raftstate = state
-	ps.raftkitSaved(state, nil, false)
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	ps.raftstate = raftkitCopy(state)
 }
 
 // SaveStateAndSnapshot replaces both.
 func (ps *Persister) SaveStateAndSnapshot(state []byte, snapshot []byte) {
-	state, snapshot = raftkitCopy(state), raftkitCopy(snapshot)
-	defer RaftkitHide()()
-	ps.raftkitSaving()
-	ps.raftstate, ps.snapshot = state, snapshot
-	ps.raftkitSaved(state, snapshot, true)
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	ps.raftstate, ps.snapshot = raftkitCopy(state), raftkitCopy(snapshot)
 }
 
 // SaveSnapshot replaces the snapshot, and keeps the state. The editions until 2017 have it.
 func (ps *Persister) SaveSnapshot(snapshot []byte) {
-	snapshot = raftkitCopy(snapshot)
-	defer RaftkitHide()()
-	ps.raftkitSaving()
-	ps.snapshot = snapshot
-	ps.raftkitSaved(ps.raftstate, snapshot, true)
-}
-
-// raftkitSave ends each method that a student has added, and that writes the fields itself.
-func (ps *Persister) raftkitSave(withSnapshot bool) {
-	defer RaftkitHide()()
-	ps.raftkitSaving()
-	ps.raftkitSaved(ps.raftstate, ps.snapshot, withSnapshot)
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	ps.snapshot = raftkitCopy(snapshot)
 }
 
 // Save replaces both, in the words of newer editions.
@@ -77,18 +58,28 @@ func (ps *Persister) Save(state []byte, snapshot []byte) { ps.SaveStateAndSnapsh
 
 // ReadRaftState returns what was saved last.
 func (ps *Persister) ReadRaftState() []byte {
-	defer RaftkitHide()()
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
 	return raftkitCopy(ps.raftstate)
 }
 
 // ReadSnapshot returns what was saved last.
 func (ps *Persister) ReadSnapshot() []byte {
-	defer RaftkitHide()()
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
 	return raftkitCopy(ps.snapshot)
 }
 
 // RaftStateSize returns the size of the state in bytes.
-func (ps *Persister) RaftStateSize() int { return len(ps.raftstate) }
+func (ps *Persister) RaftStateSize() int {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	return len(ps.raftstate)
+}
 
 // SnapshotSize returns the size of the snapshot in bytes.
-func (ps *Persister) SnapshotSize() int { return len(ps.snapshot) }
+func (ps *Persister) SnapshotSize() int {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	return len(ps.snapshot)
+}

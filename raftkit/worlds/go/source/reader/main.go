@@ -70,7 +70,9 @@ func answer(name, text, tags string) (p packer) {
 			f.declarations(part)
 		}
 	}
-	p.table(len(f.lists) + 3)
+	p.table(len(f.lists) + 4)
+	p.text("syntax_error")
+	p.text(firstError(err))
 	p.text("packed_outline")
 	p.bytes(trees)
 	p.fields([]field{{"is_built", f.isBuilt(name, tags)}, {"is_built_in_virtual_time", f.isBuilt(name, tags+",faketime")}})
@@ -79,6 +81,16 @@ func answer(name, text, tags string) (p packer) {
 		f.pack(&p, list)
 	}
 	return p
+}
+
+// firstError returns a line, a column and a message, in the form of the compiler's.
+func firstError(err error) string {
+	list, _ := err.(scanner.ErrorList)
+	if len(list) == 0 {
+		return ""
+	}
+	place := strconv.Itoa(list[0].Pos.Line) + ":" + strconv.Itoa(list[0].Pos.Column)
+	return strings.ToValidUTF8(place+": syntax error: "+list[0].Msg[:min(len(list[0].Msg), 200)], "?")
 }
 
 func (f *file) parse(prefix string, from, to int) (*ast.File, error) {

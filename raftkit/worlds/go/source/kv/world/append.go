@@ -5,13 +5,14 @@ package main
 import (
 	driver "RAFTKIT_DRIVER"
 	labrpc "RAFTKIT_LABRPC"
+	disk "RAFTKIT_PERSISTER"
 	kvraft "RAFTKIT_SERVICE"
 )
 
 const callsEndAtKill = false
 
 func startServer(ends driver.Ends, me int, saved driver.Disk, maxState int) []interface{} {
-	return []interface{}{kvraft.StartKVServer(ends.([]*labrpc.ClientEnd), me, persisterOf(saved), maxState)}
+	return []interface{}{kvraft.StartKVServer(ends.([]*labrpc.ClientEnd), me, disk.RaftkitPersister(saved), maxState)}
 }
 
 func makeClerk(ends driver.Ends, order []interface{}) func(string, []interface{}) interface{} {

@@ -7,7 +7,6 @@ import (
 
 	driver "RAFTKIT_DRIVER"
 	messages "RAFTKIT_MESSAGES"
-	disk "RAFTKIT_PERSISTER"
 	raft "RAFTKIT_RAFT"
 )
 
@@ -21,8 +20,4 @@ func init() {
 		AsksBeforeInstalling: asksBeforeInstalling,
 	})
 	raft.RaftkitObserver = driver.Observer{}
-}
-
-func persisterOf(saved driver.Disk) *disk.Persister {
-	return disk.RaftkitPersister(saved.State, saved.Snapshot, saved.BeforeSave, saved.AfterSave)
 }

@@ -14,7 +14,7 @@ const callsEndAtKill = true
 
 func startServer(ends driver.Ends, me int, saved driver.Disk, maxState int) (parts []interface{}) {
 	tester.MaxRaftState = maxState
-	for _, part := range kvraft.StartKVServer(ends.([]*labrpc.ClientEnd), tester.GRP0, me, persisterOf(saved), maxState) {
+	for _, part := range kvraft.StartKVServer(ends.([]*labrpc.ClientEnd), tester.GRP0, me, tester.RaftkitPersister(saved), maxState) {
 		parts = append(parts, part)
 	}
 	return parts
