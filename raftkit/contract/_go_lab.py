@@ -10,7 +10,7 @@ from raftkit.course.editions import folders_of, is_package
 from raftkit.course.forks import fork_of
 from raftkit.course.go import text
 from raftkit.course.go.command import go_command
-from raftkit.course.go.course_files import TESTER_PACKAGES, with_imported
+from raftkit.course.go.course_files import TESTER_PACKAGES, has_remains_of, with_imported
 from raftkit.course.go.reader import WITHOUT_GO
 from raftkit.course.go.syntax import GoFile, find
 from raftkit.errors import ContractError
@@ -22,11 +22,6 @@ BUILT = (".go", ".s", ".h", ".syso")
 MOST_FILES = 2_000
 """Of a module. The course's has about a hundred; one with vendor/ may have more than a build uses."""
 _MODULE = re.compile(r'^[ \t]*module[\s(]+"?((?:(?!//)[^\s"])+)', re.MULTILINE)  # module 6.5840
-_TRACES = {
-    "type Raft": ("raft", "raft.go", re.compile(r"^func \(\w+ \*Raft\)", re.MULTILINE)),
-    "StartKVServer": ("kvraft", "server.go", re.compile(r"^\w* ?StartKVServer\b", re.MULTILINE)),
-}
-"""For a declaration: the course's lab and file with it, and what is left of it in a text that does not parse."""
 WANTED = "the folder of the lab's Go package raft (raft.go with `type Raft struct`). Keep that folder inside the lab"
 
 
@@ -167,11 +162,7 @@ def _declaring(files: Iterable[GoFile], name: str) -> Path | None:
     for file in files:
         if name in file.declared:
             return file.path
-    lab, file_name, trace = _TRACES[name]
-    for path in (file.path for file in files):
-        if path.name == file_name and is_package(path.parent, lab) and trace.search(text.read_text(path)):
-            return path
-    return None
+    return next((file.path for file in files if has_remains_of(name, file.path)), None)
 
 
 def _usual_places() -> list[str]:

@@ -11,7 +11,7 @@ from raftkit.course.editions import EDITIONS, folders_of, is_package
 from raftkit.course.forks import fork_of
 from raftkit.course.go.reader import GoReader
 from raftkit.course.go.syntax import GoFile
-from raftkit.course.go.text import imported_folders, package_files
+from raftkit.course.go.text import imported_folders, package_files, read_text
 
 TESTER_PACKAGES = ("labrpc", "labgob", "tester", "kvtest")
 """The course's packages that a lab's own code may import."""
@@ -19,6 +19,18 @@ DAEMONS = "main"
 """Where the tests of newer editions look for their servers: in this folder, beside that of the package."""
 _OF_SERVICE = {"type KVServer", "type Clerk", "type RSM", "StartKVServer", "MakeClerk"}
 _BROKEN = re.compile(r"^(?:\./)?(\S[^:\n]*\.go):\d+:\d+: (.*)$", re.MULTILINE)  # raft/a.go:3:9: undefined: x
+_REMAINS = {
+    "type Raft": ("raft", "raft.go", re.compile(r"^func \(\w+ \*Raft\)", re.MULTILINE)),
+    "StartKVServer": ("kvraft", "server.go", re.compile(r"^\w* ?StartKVServer\b", re.MULTILINE)),
+}
+"""For a declaration: the course's lab and file with it, and what is left of it in a text that does not parse."""
+
+
+def has_remains_of(declaration: str, path: Path) -> bool:
+    """Whether a file is the course's for ``type Raft`` or ``StartKVServer``, and seems to be meant to declare it."""
+    lab, file_name, remains = _REMAINS[declaration]
+    is_usual_file = path.name == file_name and is_package(path.parent, lab)
+    return is_usual_file and remains.search(read_text(path)) is not None
 
 
 def is_harness(file: GoFile) -> bool:

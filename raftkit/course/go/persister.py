@@ -36,7 +36,7 @@ def saved_fields(files: Sequence[GoFile]) -> SavedFields | None:
     if struct is None or maker is None or maker.parameters:
         return None
     slices = {field.name for field in struct.outer_fields if field.type == "[]byte"}
-    names = []
+    names: list[str] = []
     for method_name in ("Persister.ReadRaftState", "Persister.ReadSnapshot"):
         method = find_function(files, method_name)
         if method is None:

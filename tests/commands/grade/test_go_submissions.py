@@ -77,7 +77,9 @@ def test_a_dask_worker_without_go_refuses_no_submission(without_go: None) -> Non
 def test_a_go_lab_is_built_before_the_time_of_its_run_is_measured(monkeypatch: pytest.MonkeyPatch) -> None:
     """A Dask worker builds it anew. If that counted, the failure would seem too slow to be watched."""
     steps = []
-    monkeypatch.setattr(RunnerClient, "check", lambda _, spec, *, isolate: steps.append(("build", isolate)))
+    monkeypatch.setattr(
+        RunnerClient, "check", lambda _, spec, *, isolate, as_graded: steps.append(("build", isolate))
+    )
     monkeypatch.setattr(GradingWorker, "_judged", lambda *_: steps.append("run") or Mock())
     task = GradingTask(
         student="gopher",

@@ -260,8 +260,11 @@ def test_two_workers_build_a_lab_once(tmp_path: Path, monkeypatch: pytest.Monkey
     """The second one waits, and its progress shows that it does not hang."""
     built = []
 
-    def compile_slowly(_location, _clock, _survey, program: Path, *, race: bool, as_graded: bool) -> list[str]:
-        assert not race and not as_graded
+    def compile_slowly(
+        _location, _clock, _survey, program: Path, *, race: bool, as_graded: bool
+    ) -> list[str]:
+        assert not race
+        assert not as_graded
         built.append(program)
         before = progress()
         while len(built) == 1 and progress() == before:
