@@ -116,8 +116,8 @@ def _put_persister(
         put_package(seen, reader, folder, *ours, kept=kept)
 
     if own_fields is None:
-        edition = built_edition(location, isolate=survey.isolate)
-        put_stand_in(seen, reader, folder, additions.methods, keeps_nil=edition.persister_keeps_nil)
+        tester = built_edition(location, isolate=survey.isolate).tester
+        put_stand_in(seen, reader, folder, additions.methods, keeps_nil=tester.persister_keeps_nil)
     watch_saves(seen, reader, folder, own_fields or COURSE_FIELDS)
 
 

@@ -139,6 +139,7 @@ var siteOfSave = func() string { return "" }
 
 // loseDisk lets a save fail. A lab's persister cannot say so: the server goes down, as if the save had panicked.
 func (s *server) loseDisk() {
+	s.hasLostDisk = true
 	s.emit("SaveFailed", s.from()...)
 	s.emit("ServerRaised", append(s.from(),
 		field{"verdict", "crashed"}, field{"kind", "DiskError"}, field{"summary", "a save has failed"},
