@@ -56,6 +56,7 @@ class Tester:
             agree. Otherwise gob converts it to the handler's type.
         ignores_gob_errors: Whether a handler gets a zero value if gob cannot encode the arguments.
         has_atomic_save: Whether its Persister can save the state and the snapshot in one call.
+        persister_keeps_nil: Whether its Persister returns nil before the first save. A copy is never nil.
         counts_bytes: Whether its tests limit the bytes in RPCs.
         allows_term_zero: Whether its tests accept a first leader in term 0.
         always_retries: Whether it offers every command again that is not committed within two seconds.
@@ -74,6 +75,7 @@ class Tester:
     keeps_argument_type: bool = False
     ignores_gob_errors: bool = False
     has_atomic_save: bool = True
+    persister_keeps_nil: bool = False
     counts_bytes: bool = True
     allows_term_zero: bool = False
     always_retries: bool = False
@@ -94,6 +96,7 @@ TESTER_2016 = Tester(
     keeps_argument_type=True,
     ignores_gob_errors=True,
     has_atomic_save=False,
+    persister_keeps_nil=True,
     counts_bytes=False,
     allows_term_zero=True,
     always_retries=True,
@@ -114,6 +117,7 @@ TESTER_2021 = replace(
     reads_during_make=False,
     asks_before_installing=True,
     ignores_gob_errors=False,
+    persister_keeps_nil=False,
     snapshot_form=SnapshotForm.GOB_COMMAND,
     lacks_tests=_NEW_IN_2023 | {"TestSnapshotAllCrash2D"},
     misses_with_snapshots=~ApplyFault.NONE,

@@ -54,8 +54,7 @@ def test_the_labs_own_save_may_keep_the_snapshot(run: Run, tmp_path: Path) -> No
     text = persistence.read_text().replace("rf.persister.Save(", "rf.save(")
     persistence.write_text(
         f"{text}\nfunc (rf *Raft) save(state, snapshot []byte) {{\n"
-        "\tif bytes.Equal(snapshot, rf.persister.ReadSnapshot()) { snapshot = nil }\n"
-        "\trf.persister.Save(state, snapshot)\n}\n"
+        "\trf.persister.Save(state, snapshot)\n\trf.persister.Save(state, nil)\n}\n"
     )
     assert passes(run, lab, "TestSnapshotAllCrash2D") == {"own": True, "graded": False}
 

@@ -84,6 +84,9 @@ func (s *server) isMade() bool {
 }
 
 func (s *server) emit(kind string, fields ...field) {
+	if kind == "RpcReply" || kind == "Answer" || kind == "ApplyMessage" || kind == "ApplySeen" {
+		s.reportUnseenWrites()
+	}
 	if !s.cut.Load() {
 		s.watchOutput(kind)
 		s.world.emit(kind, fields...)
@@ -233,11 +236,6 @@ func (w *world) create(m map[string]interface{}) {
 	})
 }
 
-// disk returns what a server had saved, from its CreateServer.
-func (s *server) disk(m map[string]interface{}) Disk {
-	return Disk{m["state"].([]byte), m["snapshot"].([]byte), beforeSaving, s.saved}
-}
-
 func (s *server) ask(name string, call int64, f func() raw) {
 	s.spawn(name, func() {
 		<-s.made
@@ -247,31 +245,6 @@ func (s *server) ask(name string, call int64, f func() raw) {
 
 func (s *server) answer(call int64, value raw) {
 	s.emit("Answer", field{"call", call}, field{"server", s.number}, field{"value", []byte(value)})
-}
-
-func (s *server) saved(state []byte, snapshot []byte, both bool) {
-	if s.savesLeft.Load() >= 0 && s.savesLeft.Add(-1) < 0 {
-		s.loseDisk()
-	}
-	var kept interface{}
-	if both {
-		kept = snapshot
-	}
-	s.emit("Persisted", append(s.from(), field{"state", state}, field{"snapshot", kept}, field{"site", siteOfSave()})...)
-}
-
-// siteOfSave returns the lines of the lab that have led to a save. They are known only in virtual time.
-var siteOfSave = func() string { return "" }
-
-// loseDisk lets a save fail. A lab's persister cannot say so: the server goes down, as if the save had panicked.
-func (s *server) loseDisk() {
-	s.hasLostDisk = true
-	s.emit("SaveFailed", s.from()...)
-	s.emit("ServerRaised", append(s.from(),
-		field{"verdict", "crashed"}, field{"kind", "DiskError"}, field{"summary", "a save has failed"},
-		field{"place", ""}, field{"details", ""}, field{"by_disk", true})...)
-	s.cut.Store(true)
-	runtime.RaftkitEnd()
 }
 
 // -- RPCs --
@@ -297,6 +270,7 @@ func (s *server) call(target int, timeout time.Duration, method string, args int
 	if err := gob.NewEncoder(&data).Encode(args); err != nil && !s.tester.ignoresGobErrors {
 		panic(fmt.Sprintf("the arguments of %s cannot be sent: %v", method, err))
 	}
+	s.reportUnseenWrites()
 	w, shown, answer, number := s.world, view(args), make(chan []byte, 1), int64(0)
 	w.locked(func() { // calls are heard of in the order of their numbers
 		w.call++
