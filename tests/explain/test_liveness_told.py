@@ -39,11 +39,11 @@ def test_what_a_server_applied_before_its_restart_is_not_denied():
 @pytest.mark.slow
 def test_commands_that_nobody_commits(tmp_path):
     """All followers, the leader's last seconds."""
-    seen = told(tmp_path, WEDGED, "TestCalm2L", 3, suite=SUITE)
+    seen = told(tmp_path, WEDGED, "TestCalm2L", 1, suite=SUITE)
     sent = [moment.text for moment in seen.moments if " until the end: " in moment.text]
     assert sorted(text[:7] for text in sent) == ["S4 → S0", "S4 → S1", "S4 → S2", "S4 → S3"]
-    assert all("without entries; none with index 37" in text for text in sent)
-    assert seen.moment("S4 accepted").text.endswith("at index 37, term 3")
+    assert all("without entries; none with index 23" in text for text in sent)
+    assert seen.moment("S4 accepted").text.endswith("at index 23, term 3")
 
 
 @pytest.mark.slow

@@ -223,6 +223,6 @@ def test_a_snapshot_that_goes_back_in_time(tmp_path):
     in_order(
         seen,
         "service made a snapshot up to index 9",
-        "at index 11",
+        "at index 10",
         "gave its service a snapshot up to index 9",
     )

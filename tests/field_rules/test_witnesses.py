@@ -70,14 +70,14 @@ def test_a_rule_on_votes_needs_no_witness(tmp_path):
 @slow
 def test_a_copy_clears_a_vote_that_was_saved_before_its_request():
     design = SOUND / "saves_its_vote_ahead.py"
-    run = run_with_fields(design, "TestPersist12C")
+    run = run_with_fields(design, "TestPersist12C", seed=4)
     assert (run.result.verdict, run.result.not_judged, run.mistakes()) == (Verdict.PASSED, (), [])
 
 
 @slow
 def test_without_a_copy_only_a_plain_fact_fails_a_test(tmp_path, monkeypatch):
     monkeypatch.setattr(saved_disks, "_replies", lambda *_: [])
-    unclear = run_with_fields(SOUND / "saves_its_vote_ahead.py", "TestPersist12C").result
+    unclear = run_with_fields(SOUND / "saves_its_vote_ahead.py", "TestPersist12C", seed=4).result
     assert (unclear.verdict, [each.oracles for each in unclear.not_judged]) == (
         Verdict.PASSED,
         [("saved_first",)],

@@ -215,9 +215,9 @@ PROGRAMS = {
         import pickle
         print(pickle.loads(pickle.dumps(now)) == now)
         """,
-        "1000000000.0 1000000000000000000 0.0 0.0 2001-09-09 01:46:40\nSun Sep  9 01:47:41 2001 47 47 "
-        "00:00:00\nSun Sep  9 01:47:41 2001 True 0 ('UTC', 'UTC')\nTrue 0\n2001-09-09 01:47:41 2001-09-09 "
-        "2001-09-09T01:47:41+00:00\ndatetime True True\nFalse 2020-01-02 True\n2020-01-02 00:00:00 "
+        "1000000000.0000002 1000000000000000250 1e-09 1e-09 2001-09-09 01:46:40\nSun Sep  9 01:47:41 2001 47 47 "
+        "00:00:00\nSun Sep  9 01:47:41 2001 True 0 ('UTC', 'UTC')\nTrue 0\n2001-09-09 01:47:41.000002 2001-09-09 "
+        "2001-09-09T01:47:41.000002+00:00\ndatetime True True\nFalse 2020-01-02 True\n2020-01-02 00:00:00 "
         "2020-01-01 00:00:00 9999\n1970-01-01 00:00:00 1970-01-01 False\nTrue\n",
     ),
     "chance": (
@@ -280,7 +280,7 @@ PROGRAMS = {
         stamped = TimeStamper(key="t")(None, "info", TimeStamper(fmt="iso")(None, "info", {}))
         print(KeyValueRenderer(sort_keys=True)(None, "info", stamped))
         """,
-        "t=1000000005.0 timestamp='2001-09-09T01:46:45Z'\n",
+        "t=1000000005.0000002 timestamp='2001-09-09T01:46:45.000002Z'\n",
     ),
     # -- odds and ends
     "builtins-and-sys": (

@@ -24,7 +24,7 @@ def test_who_forgets_a_snapshot_that_came_meanwhile_fails(implementation: str, v
         suite=str(ROOT / "suites" / "storm.yaml"),
         test="TestSlowServiceStorm",
         implementation=str(ROOT / "impls" / implementation),
-        seed=2,
+        seed=3,
         limits=Limits(),
         mode=USUAL_MODE,
     )

@@ -8,6 +8,7 @@ pauses.
 import ast
 import re
 from collections.abc import Iterator
+from typing import TypeGuard
 
 from raftkit.model.logger_names import is_logger_name
 
@@ -24,6 +25,9 @@ _HARMLESS_CALLS = frozenset({
     "min", "monotonic", "now", "perf_counter", "range", "repr", "rjust", "round", "sorted", "str", "strftime",
     "sum", "time", "total_seconds", "upper", "values", "zip", "raft_state_size", "snapshot_size",
 })  # fmt: skip
+_CLOCKS = frozenset(
+    {"monotonic", "monotonic_ns", "now", "perf_counter", "perf_counter_ns", "time", "time_ns", "utcnow"}
+)
 _WAITS = (ast.Await, ast.Yield, ast.YieldFrom)
 
 
@@ -43,6 +47,10 @@ def _last_name(node: ast.AST) -> str:
     return dotted(node).rpartition(".")[2]
 
 
+def _has_logger_name(function: str) -> bool:
+    return bool(is_logger_name(function) or _LOG_FUNCTION_NAME.fullmatch(function))
+
+
 class LogCode:
     """The analysis of one module.
 
@@ -52,7 +60,8 @@ class LogCode:
     Attributes:
         functions: Its loggers.
         statements: The outermost statements that only log, including all those of its loggers.
-        calls: The calls of loggers among these statements, and inside them.
+        calls: The statements whose values only serve logging: the calls of loggers, the assignments in loggers, and
+            those that note when the module was loaded.
         lock_makers: The calls that make a logger's lock.
         imported: The names that it takes from other modules. Only a run can tell whether one of them is a logger.
     """
@@ -69,8 +78,25 @@ class LogCode:
             pass
         self.statements = set(self._log_statements(tree))
         parts = (part for statement in self.statements for part in (statement, *_statements_in(statement)))
-        self.calls = [part for part in parts if isinstance(part, ast.Expr) and self._is_log_call(part.value)]
+        self.calls: list[ast.Expr | ast.Assign] = [part for part in parts if self._serves_logging(part)]
+        self.calls += self._calls_of_imported_loggers()
+        self.calls += _start_times(tree)
         self.lock_makers = set(self._find_lock_makers(tree))
+
+    def _serves_logging(self, part: ast.stmt) -> TypeGuard[ast.Expr | ast.Assign]:
+        """Tell that of a part of a log statement, such as ``now = time.time() - START`` in a logger."""
+        if isinstance(part, ast.Assign):
+            return any(_last_name(node) in _CLOCKS for node in ast.walk(part.value))
+        return isinstance(part, ast.Expr) and self._is_log_call(part.value)
+
+    def _calls_of_imported_loggers(self) -> Iterator[ast.Expr]:
+        """Only their names show that they log, as in ``from util import dprint``."""
+        for node in self._nodes:
+            if isinstance(node, ast.Expr) and isinstance(node.value, ast.Call):
+                path = dotted(node.value).split(".")
+                is_imported = path[0] in self.imported and len(path) <= 2
+                if is_imported and _has_logger_name(path[-1]) and not self._is_log_call(node.value):
+                    yield node
 
     def _read_imports(self) -> None:
         for node in self._nodes:
@@ -115,7 +141,7 @@ class LogCode:
         return any(function.name == path[-1] for function in self.functions)
 
     def _is_logger(self, function: ast.FunctionDef) -> bool:
-        has_name = bool(is_logger_name(function.name) or _LOG_FUNCTION_NAME.fullmatch(function.name))
+        has_name = _has_logger_name(function.name)
         if not has_name and not all(
             self._only_logs(statement, in_logger=True) for statement in function.body
         ):
@@ -203,6 +229,13 @@ class LogCode:
             serves_only_logs = name in names_in_logs and in_logs.issuperset(_uses(name, tree))
             if node in of_loggers or is_logger_name(name) or serves_only_logs:
                 yield node.value
+
+
+def _start_times(module: ast.AST) -> Iterator[ast.Assign]:
+    """Many loggers count from ``START = time.time()``."""
+    for statement in _inner_statements(module):
+        if isinstance(statement, ast.Assign) and _last_name(statement.value) in _CLOCKS:
+            yield statement
 
 
 def _inner_statements(node: ast.AST) -> Iterator[ast.stmt]:

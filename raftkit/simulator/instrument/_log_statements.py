@@ -9,6 +9,8 @@ The last two are needed only where threads are interrupted. They also cover the 
 Such a function may also loop, as over a long log. So in every mode, the call itself gives back the ticks that it uses::
 
     print(self.describe())           RESTORE_TICKS(SAVE_TICKS(), print(self.describe()))
+
+A reading of the clock between these two takes no time.
 """
 
 import ast

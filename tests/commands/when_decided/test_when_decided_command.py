@@ -27,7 +27,7 @@ from raftkit.support.exit_codes import Exit
 pytestmark = pytest.mark.slow
 
 ROOT = Path(__file__).parents[3]
-RARE = ("TestConcurrentStarts2B", "--impl", "tells_the_last_index_it_sees.py", "--seed", "5")
+RARE = ("TestConcurrentStarts2B", "--impl", "tells_the_last_index_it_sees.py", "--seed", "4")
 """A short run with a sharp moment."""
 NO_CAUSE = ("TestImpossible.yaml", "--impl", "reference.py", "--seed", "1")
 """Every seed fails, and no server breaks a rule."""
@@ -85,12 +85,12 @@ def test_the_moment_is_printed_kept_and_the_same_with_any_number_of_workers(
     one, two = (run_raftkit("replay", folder, "--when-decided", "-j", jobs) for jobs in "12")
 
     assert (one.returncode, one.stderr, one.stdout) == (0, "", two.stdout)
-    block = one.stdout[one.stdout.index("  decided    Between t=0.97") :]
-    assert "), 0 of 20 runs fail\n" in block
+    block = one.stdout[one.stdout.index("  decided    Between t=1.01") :]
+    assert "), 1 of 20 runs fail\n" in block
     assert "), 20 of 20 runs fail\n" in block
     assert "not saved" not in block
     assert run_raftkit("why", folder).stdout.endswith(block)
-    assert '"finding": "Between t=0.97' in (folder / "report.html").read_text()
+    assert '"finding": "Between t=1.01' in (folder / "report.html").read_text()
     assert ((folder / "result.json").read_bytes(), (folder / "trace.jsonl").read_bytes()) == (result, trace)
 
 

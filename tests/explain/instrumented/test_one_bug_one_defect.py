@@ -95,8 +95,8 @@ def test_an_applier_that_holds_its_lock_is_not_told_just_to_release_it(tmp_path:
 
 def test_a_deposed_leader_is_one_defect_whichever_request_it_builds(tmp_path: Path) -> None:
     mutant = impls_dir() / "mutants" / "goes_on_after_it_steps_down.py"
-    tests = "TestOldLeader", "chaos/crashes::TestCrashAfterInstallChaos"
-    failures = [watch(mutant, test, tmp_path).blamed() for test in tests]
+    runs = ("TestOldLeader", 1), ("chaos/crashes::TestCrashAfterInstallChaos", 9)
+    failures = [watch(mutant, test, tmp_path, seed).blamed() for test, seed in runs]
     assert len({failure.code.line for failure in failures}) == 2
     assert {failure.advice for failure in failures} == {remedies.BUILD_AS_LEADER}
     assert len(defects(*failures)) == 1
