@@ -11,7 +11,7 @@ from raftkit.explain.analysis import add_cause, analysis_of, with_analysis
 from raftkit.explain.cause import Cause
 from raftkit.explain.failed_run import FailedRun, Variations
 from raftkit.explain.files.search import lost_write
-from raftkit.explain.go_source import UNSENT_FIELD, copied_timer, empty_ticker, unsent_field
+from raftkit.explain.go_source import UNSENT_FIELD, copied_timer, unsent_field
 from raftkit.explain.go_words import result_in_go
 from raftkit.explain.server_names import with_clerks
 from raftkit.explain.slow_timers import slow_timers
@@ -33,7 +33,6 @@ FINDERS: tuple[Callable[[FailedRun], Cause | None], ...] = (
     raising_adapter,
     slow_timers,
     silent_adapter,
-    empty_ticker,
     copied_timer,
     unsent_field,
 )

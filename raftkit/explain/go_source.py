@@ -1,18 +1,14 @@
-"""Three mistakes that the source of a Go lab shows, and that an instrumented run cannot."""
+"""Two mistakes that the source of a Go lab shows, and that an instrumented run cannot."""
 
 import re
 from collections.abc import Sequence
-from pathlib import Path
 
-from raftkit.course.go.syntax import GoDeclaration, GoFile, GoName, OpenLoop
+from raftkit.course.go.syntax import GoFile, GoName
 from raftkit.course.go.unsent_fields import UnsentField, unsent_fields
-from raftkit.course.syntax_tree import Form
 from raftkit.explain.cause import Cause, Grounds
 from raftkit.explain.failed_run import FailedRun
-from raftkit.explain.unwritten import ELECTIONS
 from raftkit.model import Code, CodeBasis, Result, SourceLine, Verdict
 from raftkit.model.paper_rules import PaperRule
-from raftkit.model.stack_text import stack_frames
 from raftkit.trace.messages import ENTRY_FIELDS, REPLY_FIELDS, REQUEST_FIELDS, key_of
 
 UNSENT_FIELD = "unsent_field"
@@ -25,45 +21,6 @@ _MAKE_TIMERS = ("time.NewTimer", "time.NewTicker", "time.AfterFunc")
 _OF_TIMERS = re.compile(r"\bts\b|timer", re.IGNORECASE)
 """Words by which Go's runtime refuses a timer that it does not know: ``bad ts``, ``ts set in timer``."""
 _SENT_FIELDS = frozenset(ENTRY_FIELDS).union(*REQUEST_FIELDS.values(), *REPLY_FIELDS.values())
-
-
-def empty_ticker(run: FailedRun) -> Cause | None:
-    """Return the cause if a server spins in an empty loop before any request was sent.
-
-    The ``ticker`` of the handouts of 2021 and 2022 is such a loop until it is written, and it stops virtual time.
-    """
-    if not run.go_package or run.failure.kind != "BusyLoop" or run.result.rpcs:
-        return None
-    frames = [(Path(each.file).name, int(each.line)) for each in stack_frames(run.failure.details)]
-    for file in run.go_package:
-        running_lines = [line for name, line in frames if name == file.path.name]
-        for loop in file.open_loops:
-            function = file.declaration_at(loop.start)
-            if (
-                function
-                and _is_in_loop(file, loop, running_lines)
-                and _is_empty_to_the_end(file, loop, function)
-            ):
-                return _empty_ticker_cause(file, loop, function)
-    return None
-
-
-def _is_in_loop(file: GoFile, loop: OpenLoop, lines: list[int]) -> bool:
-    """Whether one of these lines lies within a loop."""
-    return any(file.line_at(loop.start) <= line <= file.line_at(loop.end) for line in lines)
-
-
-def _is_empty_to_the_end(file: GoFile, loop: OpenLoop, function: GoDeclaration) -> bool:
-    """Whether no statement follows the head of a loop in its function, and none encloses the loop.
-
-    Otherwise an empty loop is written, and waits for something, as in ``for !due.Load() {}``.
-    """
-    first, last, head = file.line_at(function.start), file.line_at(function.end), file.line_at(loop.start)
-    statements = (
-        tree for tree in file.outline if first <= tree.line <= last and tree.form is not Form.FUNCTION
-    )
-    from_there = [tree for tree in statements if max(tree.line, tree.end) >= head]
-    return [(tree.form, tree.line) for tree in from_there] == [(Form.LOOP, head)]
 
 
 def copied_timer(run: FailedRun) -> Cause | None:
@@ -122,31 +79,6 @@ def _code_at(line: SourceLine, headline: str) -> Code:
         lines=(line,),
         basis=CodeBasis.RULE,
         headline=headline,
-    )
-
-
-def _empty_ticker_cause(file: GoFile, loop: OpenLoop, function: GoDeclaration) -> Cause:
-    """Say that a function starts no election yet, and show its head and its empty loop."""
-    name, head = function.name.rpartition(".")[2], file.line_at(function.name_at)
-    numbers = sorted({head, file.line_at(loop.start), file.line_at(loop.end)})
-    code = Code(
-        file=file.path.name,
-        line=head,
-        function=name,
-        lines=tuple(_line(file, number, name) for number in numbers),
-        basis=CodeBasis.UNWRITTEN,
-        headline=f"{name} {ELECTIONS.words}",
-    )
-    text = f"No server has sent a request. The loop in {name} is empty, so it never waits either"
-    return Cause(
-        ELECTIONS.name,
-        (),
-        text,
-        ELECTIONS.task,
-        rule=ELECTIONS.rule,
-        code=code,
-        moments=(),
-        grounds=Grounds.FACT,
     )
 
 

@@ -375,7 +375,6 @@ REQUIREMENTS = (
     ),
 )
 """In the order in which the lab asks for them."""
-ELECTIONS = REQUIREMENTS[0]
 
 
 def unmet_requirements(history: RunHistory, failure: Failure) -> Iterator[tuple[Requirement, Cause]]:

@@ -35,7 +35,7 @@ RUN_OPTIONS = {
     "--race": "Find data races between threads or goroutines. For Python, this also turns on --preempt.",
     "--fail-on-warnings": "Also fail if a passing run breaks a rule of Raft (a finding), or gets a warning about "
     "poor behaviour, such as too many heartbeats.",
-    "--clock": "The clock: virtual or real. Use real for a Go lab with a busy loop. Runs in real time cannot be "
+    "--clock": "The clock: virtual or real. Use real if a Go lab stops virtual time. Runs in real time cannot be "
     "repeated.",
     "--clock-factor": "Make the servers' clocks run N times as fast. Use this if your election timeouts are "
     "longer than about a second.",

@@ -27,6 +27,7 @@ from raftkit.worlds.messages import (
     LogLine,
     NamesGiven,
     NumberDrawn,
+    Polls,
     ReadRefused,
     Role,
     RpcReply,
@@ -45,7 +46,6 @@ from raftkit.worlds.messages import (
     ThawServer,
     ToWorld,
     World,
-    ZeroSleeps,
 )
 from raftkit.worlds.per_server import PerServerWorld, SingleServerWorld
 
@@ -72,6 +72,7 @@ __all__ = [
     "NamesGiven",
     "NumberDrawn",
     "PerServerWorld",
+    "Polls",
     "ReadRefused",
     "Role",
     "RpcReply",
@@ -91,5 +92,4 @@ __all__ = [
     "ThawServer",
     "ToWorld",
     "World",
-    "ZeroSleeps",
 ]

@@ -28,6 +28,7 @@ from raftkit.worlds.go._inputs import BuildInputs
 from raftkit.worlds.go._overlay import write_overlay
 from raftkit.worlds.go._probes import put_probes
 from raftkit.worlds.go._service import put_service
+from raftkit.worlds.go.loop_turns import put_loop_turns
 
 ROOT = Path(__file__).resolve().parents[2]
 HELPERS = ("reader", "rewriter", "tapper", "prober", "inspector")
@@ -53,6 +54,7 @@ def world(lab: str, folder: Path, *, service: bool) -> Build:
     location = locate(str(shutil.copytree(ROOT / lab, folder / "lab")), service=service)
     survey = survey_of(location, find_toolchain(), folder)
     seen, mod = write_overlay(location, Clock.VIRTUAL, survey)
+    put_loop_turns(seen, [], survey.root, survey.name)
     if service:
         put_service(seen, survey.reader_of(seen), location, Clock.VIRTUAL, [])
     return Build(survey.root, seen, mod)

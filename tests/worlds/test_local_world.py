@@ -14,13 +14,13 @@ from raftkit.worlds import (
     CreateServer,
     DeliverRequest,
     LogLine,
+    Polls,
     RpcReply,
     RpcRequest,
     SaveDone,
     ServerRaised,
     Snapshot,
     TakeApply,
-    ZeroSleeps,
 )
 from raftkit.worlds.inline import STEP_NS
 
@@ -374,7 +374,7 @@ def test_a_loop_that_sleeps_for_no_time_is_told_with_its_place(hand: Any, second
     )
     world.create()
     world.start()
-    places = [each.place for each in of(ZeroSleeps, world.said)]
+    places = [each.place for each in of(Polls, world.said)]
     assert len(places) == told
     assert all(re.fullmatch(r".*\.py:\d+", place) for place in places)
 

@@ -168,9 +168,9 @@ def _function(stack: str) -> str:
 
 
 def looped(dump: CrashDump, limits: Limits) -> RunFailed:
-    """Time did not pass: some goroutine never waits.
+    """Time did not pass: a goroutine never waits, in code that ``loop_turns.py`` leaves alone, such as a counting loop.
 
-    Its stack is one sample. For ``for !rf.killed() {}``, that may end in ``killed``, which has no loop. Only the
+    Its stack is one sample. That may end in a function that the loop calls, and that has no loop. Only the
     outermost function is the same in each sample, so failures are grouped by that.
     """
     functions = [line for line in dump.stack.splitlines() if not line.startswith(" ")] if dump.place else []
@@ -181,8 +181,8 @@ def looped(dump: CrashDump, limits: Limits) -> RunFailed:
         variant=_function(functions[-1]) if functions else "",
         expected="the loop calls time.Sleep, or waits on a channel or a sync.Cond",
         observed=f"in {limits.idle_seconds:g} s of real time, no virtual time passed; the stack below shows where",
-        advice="add time.Sleep(10 * time.Millisecond) to the loop, or wait on a sync.Cond; as it is, this "
-        "code runs only with --clock real, as slowly as the lab's own tests",
+        advice="check that the loop can end. If it waits for another goroutine, add "
+        "time.Sleep(10 * time.Millisecond) to it, or use --clock real, which is as slow as the lab's own tests",
         details=dump.stack,
         verdict=Verdict.BUSY,
     )

@@ -4,11 +4,12 @@ Each call is added within a line, so stacks keep their line numbers.
 """
 
 import json
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from raftkit.course.go.syntax import GoFile, OpenLoop
 from raftkit.worlds.go._patched_stdlib import SOURCE
+from raftkit.worlds.go._replacements import Replacements
 
 TIMING = "raftkit_timing"
 """The package that is added to the module."""
@@ -22,6 +23,19 @@ def with_calls(file: GoFile, module: str, calls: list[Insertion]) -> str:
     """Return a file's text with calls of the added package, and with its import."""
     insertions = [(file.clause.end, f'; import "{module}/{TIMING}"'), *calls] if file.clause else []
     return file.edited((offset, offset, addition) for offset, addition in insertions)
+
+
+def put_loop_turns(seen: Replacements, files: Iterable[GoFile], root: Path, module: str) -> None:
+    """Let the loops of a world take time. Many labs poll without a pause, and pass in real time.
+
+    This must come before the rewriter of an instrumented run, after which a counting loop no longer looks like one.
+    """
+    for file in files:
+        if calls := list(in_own_file(file, root)):
+            seen.put(file.path, with_calls(file, module, calls))
+    seen.put(root / TIMING / LOOPS.name, LOOPS.read_text(encoding="utf-8"))
+    # A service puts its own half in the place of this one.
+    seen.put(root / TIMING / "timing.go", LOOPS.with_name("raft.go").read_text(encoding="utf-8"))
 
 
 def own_files_variable(files: list[Path], root: Path, name: str = "ownFiles") -> str:

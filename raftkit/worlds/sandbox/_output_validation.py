@@ -38,6 +38,7 @@ from raftkit.worlds.messages import (
     LogLine,
     NamesGiven,
     NumberDrawn,
+    Polls,
     ReadRefused,
     Recorded,
     Role,
@@ -55,7 +56,6 @@ from raftkit.worlds.messages import (
     TakeApply,
     ToHarness,
     ToWorld,
-    ZeroSleeps,
 )
 from raftkit.worlds.sandbox._messages import Advanced
 
@@ -144,7 +144,7 @@ class OutputValidator:
             LogLine: self._log,
             LockHeld: self._lock_held,
             HeldAtPlace: self._held,
-            ZeroSleeps: self._zero_sleeps,
+            Polls: self._polls,
             Answer: self._answer,
             ServerRaised: self._raised,
             SourceLoaded: self._recording,
@@ -320,7 +320,7 @@ class OutputValidator:
         if not 0 <= output.pause_ns <= LONGEST_PAUSE_NS:
             raise InvalidOutput(f"a pause of {output.pause_ns} ns")
 
-    def _zero_sleeps(self, output: ZeroSleeps) -> None:
+    def _polls(self, output: Polls) -> None:
         self._from(output, output.server, output.incarnation)
         self._text(output.place)
 

@@ -86,7 +86,7 @@ def test_a_scan_of_a_long_log_is_no_spin(service: Service) -> None:
 
 def test_the_clock_moves_a_little_in_a_long_loop_of_the_tester(service: Service) -> None:
     """A test whose clock stands for some real seconds counts as hung."""
-    assert service.figures("TestCleanUp") == {"ns": 100}
+    assert 100 <= service.figures("TestCleanUp")["ns"] < 110  # a reading takes time, too
 
 
 def test_goroutines_begin_late_unless_the_test_measures(service: Service) -> None:
@@ -103,8 +103,10 @@ def test_a_clerk_that_asks_again_at_once_lets_time_pass_with_few_calls(service: 
     assert 100 < service.figures("TestNoLeader")["calls"] < 300
 
 
-def test_two_readings_of_the_testers_clock_differ(service: Service) -> None:
-    assert service.figures("TestReadings") == {"difference_ns": 1}
+def test_two_readings_of_the_testers_clock_differ_and_a_sleep_ends_late(service: Service) -> None:
+    figures = service.figures("TestReadings")
+    assert 0 < figures["difference_ns"] < 100
+    assert figures["overslept_ns"] > 0
 
 
 def test_the_load_differs_by_seed_and_each_fault_meets_all_clients(service: Service) -> None:

@@ -18,6 +18,7 @@ import logging.handlers
 import os
 import queue
 import sys
+from datetime import datetime
 from pathlib import Path
 
 import structlog
@@ -46,8 +47,15 @@ def say(text):
 """
 PYTHON_TOOLS = """
 import threading
+import time
 
 lock = threading.RLock()
+START = time.time()
+
+
+def dprint(text):
+    passed = time.time() - START
+    print(passed, text)
 
 
 def show(*values):
@@ -67,6 +75,8 @@ PYTHON_LINES = (
     'queued.error("here")',
     'events.bind(me=self.me).info("here", peers={0: 1})',
     'log.vote("here", me=self.me)',
+    "print(time.time(), time.monotonic_ns(), datetime.now())",
+    "tools.dprint(time.time())",
     'say(f"S{self.me}")',
     "show(self.me, self._name())",
     "tools.show(self.me)",
@@ -167,6 +177,8 @@ func (o *Output) Infof(format string, a ...interface{}) {
 GO_LINES = (
     "// a comment",
     'fmt.Printf("S%d %v\\n", rf.me, time.Now().Nanosecond())',
+    "fmt.Println(time.Now(), time.Since(started))",
+    'log.Printf("%d", time.Now().UnixNano())',
     'fmt.Print("no newline")',
     'log.Println("here", map[int]int{1: rf.me})',
     'slog.Info("here", "me", rf.me)',

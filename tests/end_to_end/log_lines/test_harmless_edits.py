@@ -21,8 +21,9 @@ PYTHON_RAFT = (
         "self.votedFor = args.CandidateId\n                self._persist()",
         "self.votedFor = args.CandidateId",
     )
+    .replace("random.uniform(0.4, 0.8)", "random.Random(time.time_ns()).uniform(0.4, 0.8)")
 )
-"""It does not save its vote, so that there is something to find."""
+"""It does not save its vote, so that there is something to find. Its timeouts show if a reading of the clock shifts."""
 
 
 def assert_same_traces(plain: list[Path], edited: list[Path]) -> None:
@@ -54,6 +55,7 @@ def traces_in(folder: Path) -> list[Path]:
 )
 @pytest.mark.sandbox
 def test_in_python(tmp_path: Path, seed: int, options: list[str]) -> None:
+    assert "time.time_ns()" in PYTHON_RAFT
     results = []
     for name, source in (("plain", PYTHON_RAFT), ("edited", with_python_lines(PYTHON_RAFT, seed))):
         (tmp_path / name).mkdir()

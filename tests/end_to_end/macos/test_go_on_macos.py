@@ -74,12 +74,15 @@ def test_a_lab_gives_the_same_trace_as_on_linux(tmp_path: Path) -> None:
     assert events(run_on_macos, "macos") == events(run_raftkit, "linux")
 
 
+STOPS_TIME = "\tfor i := 0; i < 1; i += 0 {\n\t}\n"
+
+
 @pytest.mark.nightly
 @pytest.mark.parametrize(
     ("code", "options", "kind"),
     [
-        pytest.param("\tfor {\n\t}\n", (), "BusyLoop", id="hang"),
-        pytest.param("\tfor {\n\t}\n", ("--cpu-limit", "1s"), "CpuLimit", id="cpu"),
+        pytest.param(STOPS_TIME, (), "BusyLoop", id="hang"),
+        pytest.param(STOPS_TIME, ("--cpu-limit", "1s"), "CpuLimit", id="cpu"),
         pytest.param(None, ("--memory-limit", "128MiB"), "MemoryLimitExceeded", id="memory"),
     ],
 )

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from go_runs import Run
 from late_goroutines import LATE
-from variants import RAFT, TICKER, Variant, make_variant, needs_go
+from variants import RAFT, TICKER, Variant, edited, make_variant, needs_go
 
 from raftkit.model import RunMode, Verdict
 
@@ -53,38 +53,40 @@ def test_servers_that_start_at_one_moment_see_other_nanoseconds(tmp_path: Path, 
     """A time-out that is drawn by the clock is another for each server, as on real machines."""
     lab = make_variant(SEEDED_BY_THE_CLOCK, tmp_path)
     assert run(lab, SEEDED_BY_THE_CLOCK.test).verdict is Verdict.PASSED
-    assert run(lab, SEEDED_BY_THE_CLOCK.test, mode=RunMode(delays=False)).verdict is Verdict.FAILED
+    assert run(lab, SEEDED_BY_THE_CLOCK.test, mode=RunMode(delays=False)).verdict is Verdict.PASSED
 
 
-def before_ticking(code: str) -> Variant:
-    return Variant(
-        file=RAFT, old=TICKER, new=code + TICKER, test="TestInitialElection2A", verdict="passed", phrase=""
-    )
-
-
-@pytest.mark.parametrize("wait", ["time.Sleep(tick)", "<-time.After(tick)"])
-def test_a_lab_that_needs_its_waits_to_end_late_passes(wait: str, tmp_path: Path, run: Run) -> None:
-    """The clock of a real machine is always past the deadline after such a wait."""
-    variant = before_ticking(f"""
-        for waits := 0; ; waits++ {{
-            deadline := time.Now().Add(tick)
-            {wait}
-            if time.Now().After(deadline) {{ break }}
-            if waits == 5 {{ panic("never late") }}
-        }}
-    """)
-    assert run(make_variant(variant, tmp_path), variant.test).verdict is Verdict.PASSED
-
-
-def test_sleeps_stay_exact_after_ties_that_stop_nothing(tmp_path: Path, run: Run) -> None:
-    """Ties with a new goroutine between them, and then a single one: stored runs of such labs must repeat."""
-    variant = before_ticking("""
-        for turn := 0; turn < 6; turn++ {
-            deadline := time.Now().Add(tick)
-            time.Sleep(tick)
-            if time.Since(deadline) != 0 { panic("late") }
-            if turn == 4 { deadline = deadline.Add(-tick) }
-            if !time.Now().Before(deadline) && turn < 3 { go func() {}() }
+CHECKS_THE_CLOCK = """
+    if first, second := time.Now(), time.Now(); !first.Before(second) || first.UnixNano() >= second.UnixNano() {
+        panic("equal readings")
+    }
+    for name, wait := range map[string]func() time.Time{
+        "Sleep":   func() time.Time { time.Sleep(tick); return time.Now() },
+        "After":   func() time.Time { <-time.After(tick); return time.Now() },
+        "channel": func() time.Time { return <-time.After(tick) },
+        "Ticker":  func() time.Time { ticker := time.NewTicker(tick); defer ticker.Stop(); return <-ticker.C },
+        "AfterFunc": func() time.Time {
+            called := make(chan time.Time, 1)
+            time.AfterFunc(tick, func() { called <- time.Now() })
+            return <-called
+        },
+    } {
+        start := time.Now()
+        end := wait()
+        if end.Sub(start) <= tick || end.UnixNano()-start.UnixNano() <= int64(tick) || time.Since(end) <= 0 {
+            panic(name + " is not late")
         }
-    """)
-    assert run(make_variant(variant, tmp_path), variant.test).verdict is Verdict.PASSED
+    }
+    deadline := time.Now().Add(tick)
+    time.Sleep(time.Until(deadline))
+    if time.Until(deadline) >= 0 {
+        panic("the deadline has not passed")
+    }
+"""
+
+
+def test_readings_differ_and_waits_end_late(tmp_path: Path, run: Run) -> None:
+    """Without delays, nothing else moves the clock."""
+    lab = edited(tmp_path, (RAFT, TICKER, CHECKS_THE_CLOCK + TICKER))
+    result = run(lab, "TestInitialElection2A", mode=RunMode(delays=False))
+    assert result.verdict is Verdict.PASSED, result.failure

@@ -11,7 +11,7 @@ pytestmark = [needs_go, pytest.mark.slow, pytest.mark.same_path]
 WAYS = {
     "panics": ('panic("no way on")', "crashed"),
     "exits-in-peace": ("os.Exit(0)", "crashed"),
-    "loops": ("for {\n\t\t}", "busy"),
+    "loops": ("for i := 0; i < 1; i += 0 {\n\t\t}", "busy"),
     "writes-to-nobody": ("var nobody map[int]int\n\t\tnobody[1] = 1", "crashed"),
 }
 

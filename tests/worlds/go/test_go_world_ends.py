@@ -41,7 +41,8 @@ sys.stdin.read()
 @pytest.mark.parametrize("doing", ["waits", "loops"])
 def test_a_world_does_not_outlive_its_judge(doing: str, tmp_path: Path) -> None:
     """The judge is killed while the world waits for it, or burns its processor."""
-    lab = make_variant(replace(VARIANTS["takes-all-memory"], new=TICKER + "\tfor {\n\t}\n"), tmp_path)
+    stops_time = "\tfor i := 0; i < 1; i += 0 {\n\t}\n"
+    lab = make_variant(replace(VARIANTS["takes-all-memory"], new=TICKER + stops_time), tmp_path)
     judge = subprocess.Popen(
         [sys.executable, "-c", SCRIPT, str(lab), doing],
         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,

@@ -80,7 +80,7 @@ VARIANTS = {
     "loops-without-waiting": Variant(
         file=REPLICATION,
         old=HANDLER,
-        new="\tfor len(args.Entries) > 0 { }\n" + HANDLER,
+        new="\tfor i := 0; i < len(args.Entries); i += 0 { }\n" + HANDLER,
         test="TestBasicAgree2B",
         verdict="busy",
         phrase="replication.go:26",

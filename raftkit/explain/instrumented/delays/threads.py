@@ -6,10 +6,12 @@ from itertools import takewhile
 
 import msgspec
 
+from raftkit.course.syntax_tree import Form
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import Place
-from raftkit.field_rules.recording.records import NO_SITE, Caught, HeldLock
+from raftkit.field_rules.recording.program import mentions
+from raftkit.field_rules.recording.records import NO_SITE, Caught, HeldLock, Site
 from raftkit.field_rules.rule import rule
 from raftkit.field_rules.wrong_step import ONCE_NS, STALL_NS, Flaw, Taken, WrongStep
 from raftkit.model import seconds
@@ -19,6 +21,7 @@ EXPECTED = frozenset(
     {"Empty", "Full", "QueueEmpty", "QueueFull", "TimeoutError", "CancelledError", "StopIteration"}
 )
 """Exceptions by which Python's library ends a wait or a loop."""
+_WAITS = "^(call|wait|acquire|get|join)"
 
 
 @rule(holds_while_members_change=True)
@@ -71,6 +74,16 @@ def _not_released(history: History, lock: HeldLock, taken: Place) -> WrongStep:
     return WrongStep(Breach.LOCK_NOT_RELEASED, text, step, _delay_ns(history, taken))
 
 
+def _spins_at(site: Site) -> bool:
+    """Whether a thread that stands at a site is in a loop that never waits. raftkit pauses such a loop at its head."""
+    # The head of `for !peer.Call(...) {}` or `while not done.wait()` may itself be the wait.
+    return site.syntax.form is Form.LOOP and not mentions(_WAITS, site.calls) and not _receives(site)
+
+
+def _receives(site: Site) -> bool:
+    return any(node.form is Form.OPERATOR and node.name == "<-" for node in site.syntax.walk())
+
+
 def _held_while_waiting(history: History, lock: HeldLock, taken: Place) -> WrongStep:
     """Describe a thread that waits with a lock held, perhaps for that very lock."""
     sites = history.program.sites
@@ -84,12 +97,17 @@ def _held_while_waiting(history: History, lock: HeldLock, taken: Place) -> Wrong
     waits_for_same_lock = set(waiting.reads) & set(locking.reads) and history.program.is_about(
         waiting, "lock$"
     )
-    if waits_for_same_lock:
+    held = seconds(history.trace.end_ns - taken.at_ns)
+    if _spins_at(waiting):
+        text += f", and has held it for {held} in a loop of {waiting.function} that does not end"
+        advice = (
+            f"check the loop's condition. If another thread must change it, release {lock.name} in the loop"
+        )
+    elif waits_for_same_lock:
         text += f" in {locking.function}, and waits in {waiting.function} to take it again"
         advice = f"a thread must not take {lock.name} while it still holds it"
     else:
-        held_ns = history.trace.end_ns - taken.at_ns
-        text += f", and has held it for {seconds(held_ns)} while it waits in {waiting.function}"
+        text += f", and has held it for {held} while it waits in {waiting.function}"
     return WrongStep(
         Breach.LOCK_HELD, text + _waiters_text(lock), step, _delay_ns(history, taken), advice=advice
     )

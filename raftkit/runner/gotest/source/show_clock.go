@@ -27,7 +27,6 @@ func init() {
 	if shared, err := strconv.Atoi(os.Getenv(raftkitShared)); err == nil {
 		runtime.RaftkitShowTime(int32(shared))
 	}
-	runtime.RaftkitLetTimesDiffer()
 	syscall.RaftkitPrint = raftkitPrint
 }
 

@@ -63,7 +63,7 @@ func TestCleanUp(t *testing.T) {
 func lateStarts() {
 	late := 0
 	for i := 0; i < 400; i++ {
-		if StartDelay() > 0 {
+		if StartDelay() > time.Microsecond {
 			late++
 		}
 	}
@@ -97,7 +97,12 @@ func TestDebugOutput(t *testing.T) {
 func TestReadings(t *testing.T) {
 	began := time.Now()
 	first := time.Since(began)
-	show("difference_ns", time.Since(began)-first)
+	second := time.Since(began)
+	show("difference_ns", second-first)
+	asleep := time.Now()
+	time.Sleep(time.Second)
+	slept := time.Since(asleep)
+	show("overslept_ns", slept-time.Second)
 }
 
 func TestLoad(t *testing.T) {

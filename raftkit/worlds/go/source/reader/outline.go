@@ -94,7 +94,7 @@ func (o *outline) bodies(declaration ast.Decl) {
 	isStatement, isDeferred := map[ast.Node]bool{}, map[ast.Node]bool{}
 	mark := func(statements ...ast.Stmt) {
 		for _, each := range statements {
-			isStatement[each] = true
+			isStatement[each] = !isLoopTurn(each)
 		}
 	}
 	ast.Inspect(declaration, func(node ast.Node) bool {
@@ -124,6 +124,35 @@ func (o *outline) bodies(declaration ast.Decl) {
 		}
 		return true
 	})
+}
+
+// isLoopTurn reports whether loop_turns.py has added a statement, or the block around a loop.
+func isLoopTurn(statement ast.Stmt) bool {
+	switch s := statement.(type) {
+	case *ast.BlockStmt:
+		return len(s.List) == 2 && isLoopVariable(s.List[0])
+	case *ast.ExprStmt:
+		call, isCall := s.X.(*ast.CallExpr)
+		if !isCall {
+			return false
+		}
+		method, isMethod := call.Fun.(*ast.SelectorExpr)
+		return isMethod && (namedType(method.X) == "raftkitLoop" || namedType(method.X) == "raftkit_timing")
+	}
+	return isLoopVariable(statement)
+}
+
+func isLoopVariable(statement ast.Stmt) bool {
+	declaration, isDeclaration := statement.(*ast.DeclStmt)
+	if !isDeclaration {
+		return false
+	}
+	for _, spec := range declaration.Decl.(*ast.GenDecl).Specs {
+		if value, isValue := spec.(*ast.ValueSpec); isValue && value.Names[0].Name == "raftkitLoop" {
+			return true
+		}
+	}
+	return false
 }
 
 func (o *outline) function(whole ast.Node, name string, receiver *ast.Field, signature *ast.FuncType) *tree {

@@ -25,7 +25,7 @@ var (
 	monotonicStart = nanotime() - 1 // package time counts from here
 )
 
-// nanotime reads the server's monotonic clock. Unlike time.Now, it has no effect on the run.
+// nanotime reads the clock of the server's timers. Unlike time.Now, it has no effect on the run.
 //
 //go:linkname nanotime runtime.nanotime
 func nanotime() int64
@@ -36,7 +36,10 @@ func (f *part) noteTime(t *Thread, kind int64, ns int64) {
 		return
 	}
 	f.isKnown, f.timeKind, f.ns = true, kind, ns
-	if kind == moment || kind == runningTimer {
+	switch kind {
+	case moment:
+		ns -= runtime.RaftkitShownTime()
+	case runningTimer:
 		ns -= nanotime()
 	}
 	p := f.changed(t, changedTag, 3)

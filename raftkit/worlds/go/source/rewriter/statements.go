@@ -142,7 +142,7 @@ func (r *rewriter) forStatement(at place, s *ast.ForStmt, start token.Pos) {
 		head := r.head(at, condition, start, s, s.Body, s.Init, s.Cond, s.Post)
 		r.test(r.noted(fmt.Sprintf("_t.At(%d)", head.number), s.Init), s.Cond)
 		at = at.under(head, true)
-	} else if s.Init != nil || s.Post != nil {
+	} else { // a loop that spins is paused here, and not at the last statement of its body
 		n := r.head(at, plain, start, s, s.Body, s.Init, s.Post).number
 		r.insert(s.Body.Lbrace+1, "%s.Did(%d); ", r.noted(fmt.Sprintf("_t.At(%d)", n), s.Init), n)
 	}

@@ -1,7 +1,7 @@
 // Beside the runtime's own files, in virtual time: the true time, and the clock of this process, which may drift.
 //
-// Timers and time.Now go by faketime. That is the true time until the fault `clock` strikes, which it does only where a
-// server has the process to itself. The driver always speaks of the true time.
+// Timers go by faketime, and time.Now is based on it. That is the true time until the fault `clock` strikes, which it
+// does only where a server has the process to itself. The driver always speaks of the true time.
 
 package runtime
 
@@ -64,5 +64,4 @@ func RaftkitSetClock(ahead, drift int64) {
 	now := RaftkitNow()
 	c := &raftkitClock
 	c.shown, c.since, c.rate, c.wallAhead = faketime, now, raftkitTrueRate+drift, now+ahead-faketime
-	raftkitLastWall = 0 // the time of day may go back now
 }

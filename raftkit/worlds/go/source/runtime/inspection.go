@@ -21,6 +21,9 @@ func RaftkitOffset(p unsafe.Pointer) uintptr {
 	return 0
 }
 
+// RaftkitOnSpin is called by a goroutine whose loop at a place has run for long without waiting.
+var RaftkitOnSpin = func(place string) {}
+
 // RaftkitOnDeath is called by a server's goroutine whose panic or fatal error is about to end the process.
 var RaftkitOnDeath func()
 

@@ -36,3 +36,20 @@ func raftkitAfterStall(when int64) int64 {
 	}
 	return max(when, int64((slice+1)*machine.Slice))
 }
+
+// The chance by which timers are late; 0 while they are exact.
+var raftkitTimerChance uint64
+
+// RaftkitLetTimersVary lets each of the servers' longer sleeps and timers end up to 0.3 ms late, as on a quiet machine.
+// Without pauses, candidates with equal timeouts would else stay in step for ever, and split each vote.
+func RaftkitLetTimersVary(seed uint64) { raftkitTimerChance = seed | 1 }
+
+// RaftkitOvershot returns for how long a sleep or a timer of this length lasts.
+func RaftkitOvershot(ns int64) int64 {
+	const microsecond = 1000
+	if raftkitTimerChance != 0 && getg().labels != nil && ns >= raftkitMillisecond && ns < maxWhen-raftkitMillisecond {
+		raftkitTimerChance *= 6364136223846793005
+		return ns + 1 + int64(raftkitTimerChance>>33%(300*microsecond))
+	}
+	return ns
+}

@@ -26,11 +26,4 @@ func raftkitOwned(f func()) func() {
 	}
 }
 
-// raftkitCompare and raftkitOvershot are explained in ties.go.
-func raftkitCompare(t, u Time) {
-	if t.wall&u.wall&hasMonotonic != 0 {
-		runtime.RaftkitCompare(t.ext+startNano, u.ext+startNano)
-	}
-}
-
 func raftkitOvershot(d Duration) Duration { return Duration(runtime.RaftkitOvershot(int64(d))) }

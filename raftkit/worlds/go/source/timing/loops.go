@@ -1,5 +1,6 @@
 // Loops that never wait. Virtual time stands still while a goroutine runs, so such a loop must be interrupted.
-// The rest of the package is that of `raftkit gotest`, or that of a key/value service. It has chance and report.
+// The rest of the package is that of `raftkit gotest`, of a key/value service, or of a Raft (raft.go). It has chance,
+// report, and fastTurns: after so many short turns in a row, a loop is fast, and gets no random pauses.
 
 package raftkit_timing
 
@@ -11,9 +12,7 @@ import (
 const (
 	// A turn that takes less time has waited for nothing; a request and its reply take longer.
 	shortTurn = 50 * time.Microsecond
-	// After so many short turns in a row, a loop is fast.
-	fastTurns = 16
-	// After so many, it spins. A loop over a Raft's log ends before that.
+	// After so many short turns in a row, a loop spins. A loop over a Raft's log ends before that.
 	spinningTurns = 50_000
 	// A loop that takes locks probably waits for another goroutine, and its turns cost more.
 	spinningTurnsWithLocks = 2_000
