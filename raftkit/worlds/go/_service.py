@@ -24,7 +24,7 @@ from raftkit.worlds.go._on_reference import put_reference
 from raftkit.worlds.go._our_source import our_source
 from raftkit.worlds.go._overlay import DRIVER, import_paths, module_of, put_package
 from raftkit.worlds.go._replacements import Replacements
-from raftkit.worlds.go.loop_turns import LOOPS, TIMING, in_own_file, own_files_variable, with_calls
+from raftkit.worlds.go.loop_turns import TIMING, own_files_variable
 
 
 def put_service(
@@ -64,7 +64,7 @@ def put_service(
     facts = f"const hasKill, asksBeforeInstalling = {json.dumps(has_kill)}, {json.dumps(asks)}"
     seen.put(root / DRIVER / "facts.go", f"package main\n\n{facts}\n")
     if clock is Clock.VIRTUAL:
-        _let_loops_take_time(seen, root, module, reader.files(file.path for file in files))
+        _put_timing(seen, root, module, files)
     return doubtful
 
 
@@ -151,14 +151,10 @@ def _put_group(seen: Replacements, reader: GoReader, package: Path) -> None:
         seen.put(package / "raftkit_group.go", f"package {reader.package_name(package)}\n\nconst Gid = 0\n")
 
 
-def _let_loops_take_time(seen: Replacements, root: Path, module: str, files: list[GoFile]) -> None:
-    """Many services poll without a pause. They pass in real time, so they must not stop the virtual clock."""
-    for file in files:
-        if calls := list(in_own_file(file, root)):
-            seen.put(file.path, with_calls(file, module, calls))
+def _put_timing(seen: Replacements, root: Path, module: str, files: list[GoFile]) -> None:
+    """Let the goroutines and locks of all these files be late, and not only those of the Raft."""
     timing = our_source("kv/timing.go", TIMING)
     seen.put(
         root / TIMING / "timing.go", f"{timing}\n{own_files_variable([file.path for file in files], root)}\n"
     )
-    seen.put(root / TIMING / LOOPS.name, LOOPS.read_text(encoding="utf-8"))
     seen.put(root / DRIVER / "timing.go", f'package main\n\nimport _ "{module}/{TIMING}"\n')

@@ -2,18 +2,18 @@
 package raftkit_timing
 
 import (
-	"fmt"
 	"math/rand"
 	"runtime"
 )
+
+// Clerks are in fast loops most of the time.
+const fastTurns = 16
 
 var chance = rand.New(rand.NewSource(rand.Int63()))
 
 func init() {
 	runtime.RaftkitSetOwnFiles(ownFiles)
 	runtime.RaftkitAllowKills()
-	runtime.RaftkitLetTimesDiffer() // labs name their clerks and requests by the time of day
 }
 
-// report adds a line to the server's log.
-func report(kind, place string) { fmt.Printf("raftkit: the loop at %s is %s\n", place, kind) }
+func report(_, place string) { runtime.RaftkitOnSpin(place) }
