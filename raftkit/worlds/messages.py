@@ -579,8 +579,8 @@ class HeldAtPlace(_Message, frozen=True, tag="HeldAtPlace", gc=False):
     site: str
 
 
-class ZeroSleeps(_Message, frozen=True, tag="ZeroSleeps", gc=False):
-    """A server has called ``time.sleep(0)`` so often that it keeps a processor busy."""
+class Polls(_Message, frozen=True, tag="Polls", gc=False):
+    """A loop keeps a processor busy: one in Python that calls ``time.sleep(0)``, or one in Go that never waits."""
 
     server: int
     incarnation: int
@@ -722,7 +722,7 @@ ToHarness = (
     | LogLine
     | LockHeld
     | HeldAtPlace
-    | ZeroSleeps
+    | Polls
     | Answer
     | ServerRaised
     | SourceLoaded
