@@ -43,7 +43,7 @@ func slowCaller() (machine int64, moment int64, mayBeHeld bool) {
 	return 0, 0, false
 }
 
-// hasPlaces leaves out the persister, which is raftkit's even where it lies in the lab's folder.
+// hasPlaces leaves out the persister: a save has its pause, and its site, in the line that calls it.
 func hasPlaces(frame runtime.Frame) bool {
 	return isOwn(frame.Function, frame.File) && !strings.Contains(frame.Function, "(*Persister)")
 }
