@@ -6,6 +6,7 @@ package labrpc
 
 import (
 	"bytes"
+	"reflect"
 	"time"
 
 	"6.824/labgob"
@@ -38,7 +39,7 @@ func (e *ClientEnd) Call(method string, args interface{}, reply interface{}) boo
 	if fate.losesRequest {
 		return false
 	}
-	replied, ok := e.await(target, target.dispatch(method, sent))
+	replied, ok := e.await(target, target.dispatch(method, reflect.TypeOf(args), sent))
 	if !ok || fate.losesReply {
 		return false
 	}

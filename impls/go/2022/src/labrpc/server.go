@@ -23,12 +23,13 @@ func newServer(receiver interface{}) *server {
 }
 
 // dispatch runs a handler in a goroutine of its own; its reply comes through the channel, if it ever returns.
-func (s *server) dispatch(method string, sent []byte) <-chan []byte {
+// As in the course, the arguments keep the type that the caller gave them, and a handler that takes another one panics.
+func (s *server) dispatch(method string, argsType reflect.Type, sent []byte) <-chan []byte {
 	atomic.AddInt64(&s.requests, 1)
 	handler := s.handler(method)
 	answer := make(chan []byte, 1)
 	go func() {
-		args := reflect.New(handler.Type().In(0))
+		args := reflect.New(argsType)
 		if err := labgob.NewDecoder(bytes.NewBuffer(sent)).Decode(args.Interface()); err != nil {
 			panic(fmt.Sprintf("labrpc: the arguments of %s cannot be read: %v", method, err))
 		}
@@ -39,13 +40,17 @@ func (s *server) dispatch(method string, sent []byte) <-chan []byte {
 	return answer
 }
 
-// handler finds a method with two arguments, the second a pointer: func (rf *Raft) Method(args *Args, reply *Reply).
+// handler finds a method such as func (rf *Raft) Method(args *Args, reply *Reply).
 func (s *server) handler(method string) reflect.Value {
 	if dot := strings.LastIndex(method, "."); dot >= 0 && method[:dot] == s.name {
 		handler := s.receiver.MethodByName(method[dot+1:])
-		if handler.IsValid() && handler.Type().NumIn() == 2 && handler.Type().In(1).Kind() == reflect.Ptr {
+		if handler.IsValid() && isHandler(handler.Type()) {
 			return handler
 		}
 	}
 	panic(fmt.Sprintf("labrpc: %s has no handler %s(args, reply *Reply)", s.name, method))
+}
+
+func isHandler(method reflect.Type) bool {
+	return method.NumIn() == 2 && method.In(1).Kind() == reflect.Ptr && method.NumOut() == 0
 }

@@ -190,9 +190,9 @@ func (cfg *config) start(numbers ...int) {
 		cfg.services[i] = above
 		cfg.mu.Unlock()
 		applyCh := make(chan ApplyMsg)
-		go above.read(applyCh)
 		rf := Make(ends, i, persister, applyCh)
-		above.made <- rf
+		above.rf = rf
+		go above.read(applyCh) // only now, as in the course: a Make that sends never returns
 		cfg.mu.Lock()
 		cfg.servers[i] = rf
 		cfg.mu.Unlock()

@@ -11,17 +11,20 @@ import (
 const snapshotEvery = 10
 
 // A service stands above one instance of a server: it takes what is applied, one message at a time, and watches that
-// it is what everybody applies, in order.
+// it is what everybody applies, in order. It accepts what the course's tester of 2022 accepts.
 type service struct {
 	cfg      *config
 	server   int
-	made     chan *Raft
 	rf       *Raft
 	commands []interface{} // by their indexes; the first stands for nothing. Guarded by the config's lock.
 }
 
 func newService(cfg *config, server int, snapshot []byte) *service {
-	s := &service{cfg: cfg, server: server, made: make(chan *Raft, 1), commands: []interface{}{nil}}
+	s := &service{cfg: cfg, server: server, commands: []interface{}{nil}}
+	if old := cfg.services[server]; old != nil && !cfg.snapshots {
+		// What a server has applied counts after a restart too, so it need not apply its log again.
+		s.commands = append([]interface{}{}, old.commands...)
+	}
 	if len(snapshot) > 0 {
 		s.restore(snapshot, -1)
 	}
@@ -31,27 +34,38 @@ func newService(cfg *config, server int, snapshot []byte) *service {
 // read takes messages until the server closes the channel, which it need not do.
 func (s *service) read(applyCh chan ApplyMsg) {
 	for message := range applyCh {
-		s.cfg.mu.Lock()
 		switch {
-		case message.SnapshotValid:
-			s.restore(message.Snapshot, message.SnapshotIndex)
+		case s.cfg.snapshots && message.SnapshotValid:
+			s.install(message)
 		case message.CommandValid:
+			s.cfg.mu.Lock()
 			s.apply(message.CommandIndex, message.Command)
-		}
-		wantsSnapshot := message.CommandValid && s.cfg.snapshots && (message.CommandIndex+1)%snapshotEvery == 0
-		s.cfg.mu.Unlock()
-		if wantsSnapshot {
-			s.snapshot(message.CommandIndex)
+			s.cfg.mu.Unlock()
+			if s.cfg.snapshots && (message.CommandIndex+1)%snapshotEvery == 0 {
+				s.snapshot(message.CommandIndex)
+			}
 		}
 	}
 }
 
+// install takes a snapshot from the server if the server still wants that. It may be older than what was applied.
+func (s *service) install(message ApplyMsg) {
+	if !s.rf.CondInstallSnapshot(message.SnapshotTerm, message.SnapshotIndex, message.Snapshot) {
+		return
+	}
+	s.cfg.mu.Lock()
+	defer s.cfg.mu.Unlock()
+	s.restore(message.Snapshot, message.SnapshotIndex)
+}
+
+// apply takes the next command. In a test without snapshots, an earlier index may come again, and so may index 0.
 func (s *service) apply(index int, command interface{}) {
-	if index != len(s.commands) {
+	if index == len(s.commands) {
+		s.commands = append(s.commands, command)
+	} else if index > len(s.commands) || s.cfg.snapshots {
 		s.breaks("applied index %d after %d", index, len(s.commands)-1)
 		return
 	}
-	s.commands = append(s.commands, command)
 	s.agrees(index, command)
 }
 
@@ -70,15 +84,12 @@ func (s *service) agrees(index int, command interface{}) {
 
 // snapshot hands the server all that was applied. The channel is not read meanwhile.
 func (s *service) snapshot(index int) {
-	if s.rf == nil {
-		s.rf = <-s.made
-	}
 	s.cfg.mu.Lock()
 	data := new(bytes.Buffer)
 	e := labgob.NewEncoder(data)
 	err := e.Encode(index)
 	if err == nil {
-		err = e.Encode(s.commands[1:])
+		err = e.Encode(s.commands)
 	}
 	s.cfg.mu.Unlock()
 	if err != nil {
@@ -92,7 +103,7 @@ func (s *service) restore(snapshot []byte, index int) {
 	d := labgob.NewDecoder(bytes.NewBuffer(snapshot))
 	var last int
 	var commands []interface{}
-	if d.Decode(&last) != nil || d.Decode(&commands) != nil || last != len(commands) {
+	if d.Decode(&last) != nil || d.Decode(&commands) != nil || last != len(commands)-1 {
 		s.breaks("got a snapshot that no service has taken")
 		return
 	}
@@ -100,10 +111,7 @@ func (s *service) restore(snapshot []byte, index int) {
 		s.breaks("got a snapshot up to index %d, and the message says %d", last, index)
 		return
 	}
-	s.commands = append([]interface{}{nil}, commands...)
-	for at, command := range commands {
-		s.agrees(at+1, command)
-	}
+	s.commands = commands
 }
 
 // breaks fails the test, as soon as it looks.
