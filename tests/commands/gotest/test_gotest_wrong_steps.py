@@ -65,6 +65,7 @@ def test_a_sound_group_passes_and_so_does_one_beyond_the_limit(checked, test):
 def test_what_a_killed_raft_applies_to_its_successors_log_is_the_cause(tmp_path):
     lab = shutil.copytree(LAB, tmp_path / "lab")
     edit(lab, "raft/service_test.go", "s.apply(message.", "s.cfg.services[s.server].apply(message.")
+    edit(lab, "raft/service_test.go", "old != nil && !cfg.snapshots", "old != nil && false")  # as in 2025
     edit(lab, "raft/service_test.go", "applied index %d after", "apply out of order %d after")
     edit(
         lab,
