@@ -115,6 +115,7 @@ class TesterService:
         self._snapshots = SnapshotBytes(options.tester.snapshot_form, logs, options.sizes)
         self._may_resume = incarnation > 1
         self._has_unread_snapshot = False
+        self._snapshot_at_start = b""
         self._is_restored = False
         self._task = cluster.kernel.spawn(self._read, name=f"service of S{server}")
 
@@ -169,6 +170,7 @@ class TesterService:
         """Start from the snapshot that the server has saved, if there is one."""
         self._is_restored = True
         _, snapshot = self._cluster.disk(self._server)
+        self._snapshot_at_start = snapshot
         if not (self._options.snapshots and snapshot):
             return
         had_applied = len(self._logs.applied[self._server])
@@ -223,7 +225,9 @@ class TesterService:
                 self._ignore(index, command)
                 return
         elif self._may_resume and index > self.last_applied + 1:
-            if ApplyFault.SKIPPED_LOG in self._allowed:
+            # A gap behind a snapshot that has come since the restart is one that no earlier incarnation has filled.
+            has_new_snapshot = cluster.disk(self._server)[1] != self._snapshot_at_start
+            if ApplyFault.SKIPPED_LOG in self._allowed and not (self._options.snapshots and has_new_snapshot):
                 self._resume(index)
             elif index - 1 in self._logs.applied[self._server]:
                 fault = ApplyFault.SKIPPED_LOG

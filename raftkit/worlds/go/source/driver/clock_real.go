@@ -37,6 +37,7 @@ func untilMoment(at int64) time.Duration { return time.Duration(at - now()) }
 
 // The machine's clock is never wrong, and habits are sought only where goroutines run one at a time.
 func setClock(map[string]interface{})           {}
+func allowStops()                               {}
 func (w *world) watchHabits()                   {}
 func (w *world) bury(bool) list                 { return list{} }
 func (s *server) checkLocks(int, string, int64) {}

@@ -90,3 +90,19 @@ func (d *dispatch) refuse(call callForm, by tester) *refusal {
 	d.accepted = append(d.accepted, call)
 	return nil
 }
+
+// argumentType returns the type into which a request is decoded. gob cannot decode into an interface, but labrpc gives
+// a handler that takes one the caller's type.
+func (s *server) argumentType(name string, declared reflect.Type) reflect.Type {
+	found := declared
+	if declared.Kind() == reflect.Interface && s.tester.keepsArgumentType {
+		s.world.locked(func() {
+			for _, call := range s.world.dispatch.accepted {
+				if strings.HasSuffix(call.method, "."+name) {
+					found = call.args
+				}
+			}
+		})
+	}
+	return found
+}

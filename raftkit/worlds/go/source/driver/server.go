@@ -23,7 +23,7 @@ const killCall = "Kill"
 // still say is heard by nobody.
 type server struct {
 	number      int64        // first: the runtime reads it from a goroutine's label
-	isStopped   atomic.Int64 // second, likewise: unless it is 0, no goroutine of a key/value service runs again
+	isStopped   atomic.Int64 // second, likewise: unless it is 0, none of its goroutines runs again
 	kv          *machine     // nil for a Raft below the harness's own service
 	incarnation int64
 	servers     int
@@ -192,6 +192,9 @@ func (w *world) create(m map[string]interface{}) {
 	s.savesLeft.Store(-1)
 	s.isCalledAfterKill, _ = m["is_called_after_kill"].(bool)
 	s.tester = testerOf(m)
+	if !s.tester.callsKill {
+		allowStops()
+	}
 	s.isWatchedAfterKill = m["is_watched_after_kill"] == true
 	s.checksSnapshots = m["checks_snapshots"] == true
 	watchOnlyFields(m["fields_only"] == true)
@@ -369,7 +372,7 @@ func (s *server) handle(call int64, line int64, source int64, method string, arg
 				field{"variant", clip(method)})
 			return
 		}
-		wanted := handler.Type().In(0)
+		wanted := s.argumentType(method, handler.Type().In(0))
 		value := reflect.New(wanted)
 		if err := gob.NewDecoder(bytes.NewReader(args)).DecodeValue(value); err != nil && !s.tester.ignoresGobErrors {
 			panic(fmt.Sprintf("the arguments of %s cannot be read into a %v: %v", method, wanted, err))
