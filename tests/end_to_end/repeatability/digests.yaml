@@ -2,39 +2,39 @@
 simulator version: 10
 digests:
   python:
-    TestLateMessagesStorm-1: dfd799fe703a6e03
-    TestRejoin2B-1: e811eb5163e5ad3f
-    TestSnapshotCrashStorm-1: 9c2e3df5609d2ea9
-    TestSwarm6-1: ef884aaa460d871b
-    TestUnreliableAgree2C-1: f8b44d1489e5faa8
-    TestUnreliableOneKey3A-1: 5d7df6b4b214630e
+    TestLateMessagesStorm-1: d804d303ccc4b6a9
+    TestRejoin2B-1: f8b3cfcece3efb38
+    TestSnapshotCrashStorm-1: cdda76062bb27fff
+    TestSwarm6-1: 619db4ec6e8c5c7c
+    TestUnreliableAgree2C-1: 3b5383e288ee69cc
+    TestUnreliableOneKey3A-1: bf4cdfe21e95f94d
   asyncio:
-    TestRejoin2B-1: fe319d08f30a803f
+    TestRejoin2B-1: ec4ee6c18b7aabd4
   failure:
-    TestPersist22C-1: 2ce641c1cc746199
+    TestPersist22C-1: 87ded1415b7fc1f7
   chaos:
-    TestChaos-1: d834d8e804f75d6a
-    TestChaos-2: ab15cd6f29e5863b
+    TestChaos-1: 7d3e00d27b32b102
+    TestChaos-2: bd5d08d4a09a0ddf
   harsh chaos:
-    TestChaos-1: 0b5255d5db64360f
+    TestChaos-1: eb9c6440d3bab880
   grpc:
     TestLateMessagesStorm-1: cd80aa8e9f7281a7
     TestPersist12C-1: 4b623cfadf6fa412
     TestReElection2A-1: 9ee7c1f0ba5a0e42
   fastapi:
-    TestLateMessagesStorm-1: 719604e35cf6dead
-    TestPersist12C-1: b3789c8614d9c12c
-    TestReElection2A-1: 7c27b6c94a0b3b21
+    TestLateMessagesStorm-1: 1a80dc9171052abd
+    TestPersist12C-1: a9122dcdd2e72229
+    TestReElection2A-1: 4a2066d791d71faf
   tcp:
-    TestLateMessagesStorm-1: 1ba5c5af422f0118
-    TestPersist12C-1: 411b76eb0f2869bc
-    TestReElection2A-1: e990b7e21b63e145
+    TestLateMessagesStorm-1: f54c10c595662a57
+    TestPersist12C-1: 1d607ff6af72cb49
+    TestReElection2A-1: f55914493810cdef
   go:
-    TestCrashAfterEachSave-1: b21980e5e68b48fb
+    TestCrashAfterEachSave-1: f4b42045f544bebf
     TestLateMessagesStorm-1: 670187c52146e591
     TestRejoin2B-1: 95aae451269eca2f
-    TestSnapshotCrashStorm-1: 770ef35b8f69f332
-    TestSwarm6-1: d9f9bd20455d4cf1
+    TestSnapshotCrashStorm-1: d491acfc45a62ec5
+    TestSwarm6-1: 0de6fd6a24e8629b
     TestUnreliableAgree2C-1: acb508c63fccf4dc
   gotest:
     TestPersist12C-1: 092300f7d1852dc1
