@@ -36,6 +36,7 @@ class ServerRecord(msgspec.Struct):
         stalls: How many faults keep its service from taking messages.
         stall_ended_ns: When the last of them ended.
         bad_reads: How many faults make its saved snapshot unreadable.
+        applied_late: The highest index that one of its incarnations has applied after its crash.
     """
 
     incarnation: int = 0
@@ -55,6 +56,7 @@ class ServerRecord(msgspec.Struct):
     folder: "SavedFolder | None" = None
     crashed_ns: int = 0
     snapshots_saved: int = 0
+    applied_late: int = 0
     make_service: ServiceFactory | None = None
     service: ServiceProtocol | None = None
 

@@ -107,7 +107,7 @@ _2025 = replace(_2024, year=2025, tester=testers.TESTER_2025, fits=lambda lab: l
                 tester_files=(r"(?:raft1|kvraft1/rsm)/(?:server|proxy)\.go",),
                 tester_declarations=("type Test", "type rfsrv", "type rsmSrv"))
 _2026 = replace(_2025, year=2026, tester=testers.TESTER_2026,
-                fits=lambda lab: _2025.fits(lab) and lab.has("type Rfproxy struct"),
+                fits=lambda lab: _2025.fits(lab) and "type Rfproxy" in lab.declared,
                 folders={**_2025.folders, "sockrpc": "tester1/sockrpc", "demux": "tester1/demux"},
                 tester_declarations=("NewRfsrv", "type Rfproxy", "type TesterProxy", "type RSMproxy"))
 # fmt: on

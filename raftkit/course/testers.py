@@ -23,8 +23,6 @@ class ApplyFault(Flag):
     """It applies an index again, or its placeholder at index 0."""
     SKIPPED_LOG = auto()
     """After a restart, it goes on where it had been, instead of applying its log again."""
-    OWN_COMMAND = auto()
-    """It applies a command that no client has sent, such as a no-op."""
     OLD_SNAPSHOT = auto()
     """It takes the service back to an older snapshot, and applies the later commands again."""
     CHANGED_SNAPSHOT = auto()
@@ -60,6 +58,7 @@ class Tester:
         counts_bytes: Whether its tests limit the bytes in RPCs.
         allows_term_zero: Whether its tests accept a first leader in term 0.
         always_retries: Whether it offers every command again that is not committed within two seconds.
+        wants_ints: Whether it fails on a command that is no int. No tester minds that no client has sent a command.
         lacks_tests: The tests that came later, although the edition asked for all that they need.
         misses: What it does not notice in a test without snapshots.
         misses_with_snapshots: What it does not notice in a test with them.
@@ -79,11 +78,19 @@ class Tester:
     counts_bytes: bool = True
     allows_term_zero: bool = False
     always_retries: bool = False
+    wants_ints: bool = False
     snapshot_form: SnapshotForm = SnapshotForm.MESSAGE_PACK
     lacks_tests: frozenset[str] = frozenset()
     misses: ApplyFault = ApplyFault.NONE
     misses_with_snapshots: ApplyFault = ApplyFault.NONE
     allows: ApplyFault = ApplyFault.NONE
+
+    def is_laxer_than(self, other: "Tester") -> bool:
+        """Whether a Raft can pass by default with a mistake that the other fails."""
+        lacks_a_call = (other.calls_kill and not self.calls_kill) or (
+            other.is_of_course and not self.is_of_course
+        )
+        return lacks_a_call or bool(self.allows & ~other.allows)
 
 
 OWN_TESTER = Tester()
@@ -100,6 +107,7 @@ TESTER_2016 = Tester(
     counts_bytes=False,
     allows_term_zero=True,
     always_retries=True,
+    wants_ints=True,
     lacks_tests=_NEW_IN_2023 | {"TestManyElections2A"},
     misses=ApplyFault.OLD_COMMAND | ApplyFault.SKIPPED_LOG,
     allows=ApplyFault.OLD_COMMAND | ApplyFault.SKIPPED_LOG | ApplyFault.OWN_SAVED_FORM,
@@ -109,8 +117,7 @@ TESTER_2020 = replace(
     TESTER_2018,
     counts_bytes=True,
     allows_term_zero=False,
-    misses=TESTER_2018.misses | ApplyFault.OWN_COMMAND,  # until 2018, each command had to be an int
-    allows=TESTER_2018.allows | ApplyFault.OWN_COMMAND,
+    wants_ints=False,
 )
 TESTER_2021 = replace(
     TESTER_2020,
@@ -126,14 +133,13 @@ TESTER_2022 = replace(
     TESTER_2021,
     snapshot_form=SnapshotForm.GOB_LOG,
     lacks_tests=_NEW_IN_2023,
-    misses_with_snapshots=ApplyFault.OWN_COMMAND | ApplyFault.OLD_SNAPSHOT | ApplyFault.CHANGED_SNAPSHOT,
-    allows=ApplyFault.OWN_COMMAND,
+    misses_with_snapshots=ApplyFault.OLD_SNAPSHOT | ApplyFault.CHANGED_SNAPSHOT,
+    allows=ApplyFault.NONE,
 )
 TESTER_2023 = replace(TESTER_2022, asks_before_installing=False, lacks_tests=frozenset())
 TESTER_2025 = replace(
     TESTER_2023,
     restores_after_make=True,
-    misses=ApplyFault.OLD_COMMAND
-    | ApplyFault.OWN_COMMAND,  # it forgets at a restart what a server has applied
+    misses=ApplyFault.OLD_COMMAND,  # it forgets at a restart what a server has applied
 )
 TESTER_2026 = replace(TESTER_2023, calls_kill=False, has_server_processes=True, keeps_argument_type=False)

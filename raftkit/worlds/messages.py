@@ -53,9 +53,8 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     which repeat; that thread's next lock is as late.
     ``voters`` are those of the first configuration; None means all servers. ``folder`` has the files of a
     server that has used its own folder. The writes of the line ``flushed`` are flushed and synced before each message.
-    With ``is_called_after_kill``, ``kill_and_inspect`` offers the killed Raft a command. Without
-    ``is_watched_after_kill``, it only waits for a Go lab's ``Kill``. ``commit_offset`` is that of the run's
-    first ``AppStarted``. With ``awaits_load``, an app that has files is up only when it has looked at them.
+    With ``is_called_after_kill``, ``kill_and_inspect`` offers the killed Raft a command. ``commit_offset`` is that of
+    the run's first ``AppStarted``. With ``awaits_load``, an app that has files is up only when it has looked at them.
     A Go lab's world calls the Raft as ``tester`` does. With ``checks_snapshots``, that world reads snapshots on
     applyCh, sends ``SnapshotFieldLacking``, and drops an unusable snapshot.
     Without ``needs_log``, an app is up as soon as its term and its role can be read.
@@ -81,7 +80,6 @@ class CreateServer(_Message, frozen=True, tag="CreateServer", gc=False):
     folder: FolderImage | None = None
     flushed: tuple[str, int] | None = None
     is_called_after_kill: bool = False
-    is_watched_after_kill: bool = True
     commit_offset: int | None = None
     awaits_load: bool = False
     tester: Tester = OWN_TESTER
@@ -441,6 +439,14 @@ class ApplyMessage(_Message, frozen=True, tag="ApplyMessage", gc=False):
     term: int = 0
 
 
+class LateApply(_Message, frozen=True, tag="LateApply", gc=False):
+    """A Go lab has sent the command at ``index`` on applyCh after its crash. Nothing waits for an answer."""
+
+    server: int
+    incarnation: int
+    index: int
+
+
 class SnapshotFieldLacking(_Message, frozen=True, tag="SnapshotFieldLacking", gc=False):
     """A Go lab has sent an ApplyMsg that needs this field. Its value in later outputs means nothing."""
 
@@ -710,6 +716,7 @@ ToHarness = (
     | RpcRequest
     | RpcReply
     | ApplyMessage
+    | LateApply
     | SnapshotFieldLacking
     | StartSeen
     | ApplySeen

@@ -1,5 +1,7 @@
 """What a service does with messages that come early, twice, or without a command."""
 
+from contextlib import nullcontext
+
 import pytest
 from fake_world import encode
 
@@ -10,6 +12,7 @@ from raftkit.errors import RunFailed
 from raftkit.model import MS, SECOND, BeyondCourse
 from raftkit.trace import Applied, Restored, SnapshotApplied
 from raftkit.worlds import ApplyMessage, ApplySeen
+from raftkit.worlds.messages import LateApply
 
 
 def use_services(lab, group=RaftGroup, **options):
@@ -139,6 +142,7 @@ NO_OP = [command(1, None), command(2)]
         (TESTER_2022, True, [command(1), snapshot(1, 2)], ("SnapshotMismatch", False), ("SnapshotMismatch", False)),
         (TESTER_2022, True, EMPTY, ("SnapshotCorrupt", False), ("SnapshotCorrupt", False)),
         (TESTER_2022, False, NO_OP, ["OwnCommandApplied"], ["OwnCommandApplied"]),
+        (TESTER_2018, False, [command(1, 0), command(2)], ["OwnCommandApplied"], ["OwnCommandApplied"]),
         (TESTER_2018, False, NO_OP, ("UnknownCommand", False), ("UnknownCommand", False)),
         (TESTER_2022, True, [command(1), snapshot(1), command(2)], [], []),
     ],
@@ -174,6 +178,21 @@ def test_only_the_tester_of_2025_forgets_at_a_restart_what_was_applied(tester, i
         with pytest.raises(RunFailed):
             lab.run(steps)
     assert remarks == ["LogNotAppliedAgain"] * is_missed
+
+
+@pytest.mark.parametrize("is_late", [False, True])
+def test_the_course_takes_what_a_crashed_server_still_applies(is_late, lab):
+    use_services(lab, tester=TESTER_2022, is_as_course=True)
+
+    def steps():
+        hand_over(lab, ApplyMessage(1, 1, 1, encode("a")))
+        lab.cluster.restart(0)
+        hand_over(lab, *[LateApply(0, 1, 1)] * is_late, command(2, incarnation=2))
+        lab.cluster.sleep(2 * SECOND)
+
+    with nullcontext() if is_late else pytest.raises(RunFailed):
+        lab.run(steps)
+    assert (2 in lab.group.logs.applied[0]) == is_late
 
 
 @pytest.mark.parametrize(("tester", "restored"), [(TESTER_2022, [1]), (TESTER_2025, [])])

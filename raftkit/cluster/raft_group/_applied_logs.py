@@ -33,6 +33,7 @@ class AppliedLogs:
         accepted_indexes: All indexes that ``start`` has returned for them.
         checks_offers: Whether each applied command must be among them.
         snapshot_indexes: By its checksum, the indexes at which a snapshot was taken whose bytes do not tell.
+        highest_offered: For a member that has crashed, the highest index that its services were offered until then.
         gap: The server and the index, after a server has skipped an index.
     """
 
@@ -44,6 +45,7 @@ class AppliedLogs:
         self.checks_offers = True
         self.snapshot_indexes: dict[int, set[int]] = {}
         self.highest_applied = 0
+        self.highest_offered: dict[int, int] = {}
         self.gap: tuple[int, int] | None = None
         self.observers: list[ApplyObserver] = []
 

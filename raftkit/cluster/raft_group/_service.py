@@ -193,6 +193,9 @@ class TesterService:
 
     def stop(self) -> None:
         """End the service, because its server has crashed."""
+        highest = self._logs.highest_offered
+        waiting = (message.index for message in self._inbox)
+        highest[self._server] = max(highest.get(self._server, 0), self.last_applied, *waiting)
         if self._task is not self._cluster.kernel.current:
             self._cluster.kernel.kill(self._task)
 
@@ -265,7 +268,9 @@ class TesterService:
         """Let a Raft apply a command of its own, such as the no-op of a new leader (Raft §8)."""
         # If the very first command is not the one that start() has put there, the Raft loses its commands' contents.
         is_garbled = not self._logs.committed_command and index in self._logs.accepted_indexes
-        if ApplyFault.OWN_COMMAND not in self._allowed or (is_garbled and not self._options.is_as_course):
+        if is_garbled and not self._options.is_as_course:
+            return
+        if self._options.tester.wants_ints and type(command) is not int:
             return
         self._logs.allow(command)
         self._remark(
@@ -289,11 +294,11 @@ class TesterService:
         """Take the commands before ``index`` as applied by an earlier incarnation.
 
         A crash may have come between the save of lastApplied and the ApplyMsg. The lab's tester still got that message
-        from the old goroutine. Here the command comes from another server.
+        from the old goroutine. Here only its index is known, and the command comes from another server.
         """
         cluster = self._cluster
         for _ in range(RESUME_POLLS):
-            if index - 1 in self._logs.committed_command:
+            if index - 1 in self._logs.committed_command and self._may_have_applied(index - 1):
                 break
             cluster.sleep(RESUME_POLL_NS)
         else:
@@ -303,11 +308,21 @@ class TesterService:
                 "LogNotAppliedAgain",
                 f"after a restart, server {self._server} begins to apply at index {index}, not {self.last_applied + 1}",
                 advice="do not save lastApplied: a service that keeps its state in memory needs all commands again",
+                observed="the tester of this lab's edition remembers what a server had applied before its crash",
             )
         self._log += [self._logs.committed_command[each][1] for each in range(self.last_applied + 1, index)]
         self.last_applied = index - 1
         self._logs.remember(self._server, self._log)
         self._notify_of_log()
+
+    def _may_have_applied(self, index: int) -> bool:
+        """Whether an earlier incarnation may have got as far as an index."""
+        if not self._options.is_as_course:
+            return (
+                True  # in a grading run, a crash ends the server's process, and with it what was on its way
+            )
+        had_taken = self._logs.highest_offered.get(self._server, 0)
+        return index <= max(had_taken, self._cluster.applied_late(self._server))
 
     def _remark(
         self, kind: str, summary: str, *, advice: str, expected: str = "", observed: str = ""

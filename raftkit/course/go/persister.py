@@ -28,6 +28,7 @@ class SavedFields(NamedTuple):
 
 
 COURSE_FIELDS = SavedFields("raftstate", "snapshot")
+_PLAIN_USES = ("", "clone", "Clone", "len", "append", "copy")
 
 
 def saved_fields(files: Sequence[GoFile]) -> SavedFields | None:
@@ -44,8 +45,21 @@ def saved_fields(files: Sequence[GoFile]) -> SavedFields | None:
         read = {used.name.removeprefix(f"{method.receiver}.") for used in method.used if "." in used.name}
         if len(read & slices) != 1:
             return None
-        names += read & slices
+        (name,) = read & slices
+        if not _returns_unchanged(method, name):
+            return None
+        names.append(name)
     return SavedFields(*names)
+
+
+def _returns_unchanged(method: Function, field: str) -> bool:
+    """Whether a method does no more with a field than to copy it. raftkit's service reads the field's own bytes."""
+    for used in method.used:
+        if used.name == f"{method.receiver}.{field}":
+            is_cut = method.file.text.startswith("[", used.end)
+            if is_cut or used.passed_to.rpartition(".")[2] not in _PLAIN_USES:
+                return False
+    return True
 
 
 def with_saves_reported(files: Sequence[GoFile], fields: SavedFields) -> dict[Path, str]:

@@ -34,6 +34,7 @@ from raftkit.worlds.messages import (
     FolderChanged,
     HeldAtPlace,
     Invoke,
+    LateApply,
     LockHeld,
     LogLine,
     NamesGiven,
@@ -132,6 +133,7 @@ class OutputValidator:
             RpcRequest: self._request,
             RpcReply: self._reply,
             ApplyMessage: self._apply,
+            LateApply: self._late_apply,
             SnapshotFieldLacking: self._field_lacking,
             StartSeen: self._start_seen,
             ApplySeen: self._apply_seen,
@@ -255,6 +257,10 @@ class OutputValidator:
             raise InvalidOutput("an ApplyMsg with both a command and a snapshot, or with neither")
         self._number(output.index, "a log index")
         self._number(output.term, "a term")
+
+    def _late_apply(self, output: LateApply) -> None:
+        self._from(output, output.server, output.incarnation)
+        self._number(output.index, "a log index")
 
     def _field_lacking(self, output: SnapshotFieldLacking) -> None:
         self._from(output, output.server, output.incarnation)

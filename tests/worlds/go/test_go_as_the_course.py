@@ -60,6 +60,17 @@ func (rf *Raft) made(applyCh chan ApplyMsg) {
 	if has("Make sends") {
 		applyCh <- ApplyMsg{}
 	}
+	if has("skips its log") {
+		rf.lastApplied = rf.log.last()
+	}
+	if has("panics when killed") {
+		go func() {
+			for !rf.killed() {
+				time.Sleep(time.Second)
+			}
+			panic("killed")
+		}()
+	}
 	if has("Kill waits") {
 		rf.calls = new(sync.WaitGroup)
 		rf.calls.Add(1)
@@ -173,6 +184,7 @@ def lab_with(tmp_path_factory):
         (2022, "Kill hangs", "TestInitialElection2A", "KillNeverReturned"),
         (2022, "Kill hangs once", "TestPersist12C", "KillNeverReturned"),
         (2022, "Kill panics", "TestInitialElection2A", "Panic"),
+        (2022, "panics when killed", "TestInitialElection2A", "Panic"),
         (2022, "Kill waits", "TestPersist12C", ""),
         (2022, "command with both flags", "TestBasicAgree2B", ""),
         (2022, "command with both flags", "TestSnapshotInit2D", "SnapshotCorrupt"),
@@ -206,6 +218,12 @@ def test_the_courses_network_delays_nothing_while_it_is_reliable(lab_with, run, 
 
     assert delays(USUAL_MODE) > 0
     assert delays(AS_COURSE) == 0
+
+
+def test_a_restarted_server_may_skip_only_what_it_had_applied(lab_with, run):
+    lab = lab_with(2022, "skips its log")
+    assert run(lab, "TestPersist12C", mode=AS_COURSE).verdict is Verdict.PASSED
+    assert run(lab, "TestFigure82C", mode=AS_COURSE).failure.kind == "AppliedOutOfOrder"
 
 
 def test_a_test_has_the_size_of_its_edition(lab_with, run):

@@ -84,3 +84,13 @@ def test_a_save_by_two_helpers_is_one_save_and_the_run_is_that_of_a_grading(run:
     own = saves(OWN)
     assert any(save.snapshot_bytes for save in own)
     assert own == saves(GRADED)
+
+
+def test_a_persister_that_encodes_its_bytes_is_replaced(run: Run, tmp_path: Path) -> None:
+    """raftkit's service could not read the saved snapshot."""
+    lab = copy_lab(tmp_path)
+    file = lab / "src/raft/persister.go"
+    text = file.read_text().replace("append([]byte{}, snapshot...)", "append([]byte{1}, snapshot...)")
+    assert "p.snapshot..." in text
+    file.write_text(text.replace("p.snapshot...", "p.snapshot[min(1, len(p.snapshot)):]..."))
+    assert run(lab, "TestSnapshotAllCrash2D", mode=OWN).verdict is Verdict.PASSED

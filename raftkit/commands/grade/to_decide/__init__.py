@@ -11,6 +11,7 @@ from raftkit.commands.grade.to_decide import (
     _code,
     _copies,
     _decided,
+    _editions,
     _effects,
     _lateness,
     _points,
@@ -36,6 +37,7 @@ _ABOUT_THE_CLASS = (
     _decided.doubted_copies,
     _zeros.zeros,
     _copies.copies,
+    _editions.lenient_editions,
 )
 _ABOUT_A_SUBMISSION = (
     _upload.strangers,

@@ -2,7 +2,7 @@ package raft
 
 import "sync"
 
-// A Persister keeps what must survive a crash. The harness puts its own in this one's place.
+// A Persister keeps what must survive a crash.
 type Persister struct {
 	mu       sync.Mutex
 	state    []byte

@@ -1,6 +1,4 @@
 // Package tester is the lab's harness, as far as Raft sees it: what it keeps for a server over a crash.
-//
-// A harness puts a package of its own in this one's place.
 package tester
 
 import "sync"

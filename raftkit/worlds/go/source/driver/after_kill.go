@@ -81,9 +81,6 @@ func (w *world) survivors(servers []*server) []goroutine {
 	for call, answer := range w.calls {
 		w.close(call, answer)
 	}
-	if !killed[0].isWatchedAfterKill {
-		return nil
-	}
 	turns, seconds := map[uint64]uint8{}, map[uint64]int{}
 	for second := 1; second <= graceSeconds+watchedSeconds; second++ {
 		time.Sleep(time.Second)
@@ -108,17 +105,16 @@ func (w *world) stuckKill() interface{} {
 	isKill := func(s *server, _ uint64, q question) bool {
 		return q.name == killCall && s.tester.isOfCourse && !s.hasLostDisk
 	}
-	// Most calls take no time. The test then ends at once, before other goroutines can fail, as it does in the lab.
-	for began, pause := now(), time.Nanosecond; ; pause = min(2*pause+time.Microsecond, time.Second) {
-		time.Sleep(pause)
-		sendBeat()
+	for second := graceSeconds + watchedSeconds; ; second++ {
 		open := w.goroutines(isKill)
 		if len(open) == 0 {
 			return nil
 		}
-		if now()-began > int64(killSeconds*time.Second) {
+		if second >= killSeconds {
 			return open[0].asStuck()
 		}
+		time.Sleep(time.Second)
+		sendBeat()
 	}
 }
 

@@ -74,7 +74,12 @@ func (d *dispatch) refuse(call callForm, by tester) *refusal {
 	serviceName, name := call.method[:max(dot, 0)], call.method[dot+1:]
 	known := slices.IndexFunc(d.services, func(each service) bool { return each.name == serviceName })
 	if known < 0 {
-		wanted := fmt.Sprintf("the name of the handler's type before the dot, as in %q", d.services[0].name+"."+name)
+		wanted := "the name of the handler's type before the dot"
+		for _, other := range d.services {
+			if _, exists := other.handlers.MethodByName(name); exists {
+				wanted = fmt.Sprintf("%q, with the name of the handler's type before the dot", other.name+"."+name)
+			}
+		}
 		return &refusal{fmt.Sprintf("there is no service %q", serviceName), wanted}
 	}
 	// The receiver reports a handler that is missing, or has other parameters.

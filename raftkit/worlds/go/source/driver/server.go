@@ -40,12 +40,11 @@ type server struct {
 	caller      sequence      // the service of a Raft, or the client of a clerk
 	savesLeft   atomic.Int64  // until one fails; below 0 none does
 
-	tester             tester
-	hasLostDisk        bool // a failed save has ended a goroutine, which may hold a lock; then no call can return
-	checksSnapshots    bool
-	isWatchedAfterKill bool
-	isCalledAfterKill  bool
-	startPanic         string // of that call
+	tester            tester
+	hasLostDisk       bool // a failed save has ended a goroutine, which may hold a lock; then no call can return
+	checksSnapshots   bool
+	isCalledAfterKill bool
+	startPanic        string // of that call
 }
 
 func (s *server) nameOf(machine int64) string {
@@ -164,22 +163,24 @@ func (w *world) take(m map[string]interface{}) {
 	}
 }
 
-// kill calls Kill. Until that returns, the server's calls fail and its messages are taken, as in the lab.
+// kill calls Kill. Until that returns, the server's calls fail, as in the lab.
 func (s *server) kill() {
 	if !s.tester.callsKill {
 		s.isStopped.Store(1) // the tester ends a process
 		return
 	}
-	if !s.isMade() || s.killer() == nil {
-		return
-	}
-	s.isInKill.Store(s.tester.isOfCourse)
-	s.spawn(killCall, func() {
-		lifecycle.do(s.killer())
-		s.isInKill.Store(false)
-	})
 	if s.tester.isOfCourse {
 		s.releaseService()
+	}
+	if !s.isMade() {
+		return
+	}
+	if kill := s.killer(); kill != nil {
+		s.isInKill.Store(s.tester.isOfCourse)
+		s.spawn(killCall, func() {
+			lifecycle.do(kill)
+			s.isInKill.Store(false)
+		})
 	}
 }
 
@@ -195,7 +196,6 @@ func (w *world) create(m map[string]interface{}) {
 	if !s.tester.callsKill {
 		allowStops()
 	}
-	s.isWatchedAfterKill = m["is_watched_after_kill"] == true
 	s.checksSnapshots = m["checks_snapshots"] == true
 	watchOnlyFields(m["fields_only"] == true)
 	created = append(created, incarnation{s.number, s.incarnation})

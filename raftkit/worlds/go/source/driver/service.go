@@ -10,7 +10,10 @@ import (
 // and has returned from the Snapshot that it calls in between.
 func (s *server) serve(next func() (interface{}, bool)) {
 	for message, isOpen := next(); isOpen; message, isOpen = next() {
-		if s.isBuried || s.isInKill.Load() {
+		if s.isBuried {
+			continue
+		} else if s.cut.Load() && s.tester.isOfCourse {
+			s.reportLate(reflect.ValueOf(message))
 			continue
 		} else if s.cut.Load() {
 			return
@@ -20,6 +23,16 @@ func (s *server) serve(next func() (interface{}, bool)) {
 		for s.snapshots.Load() > 0 {
 			<-s.returned
 		}
+	}
+}
+
+// reportLate tells of a command that a crashed server still applies. The course's tester goes on reading applyCh, so
+// that Kill can wait for the sender, and the next incarnation need not apply the command again.
+func (s *server) reportLate(message reflect.Value) {
+	if takenFor, index := s.tester.read(message, s.checksSnapshots); takenFor == asCommand {
+		s.world.locked(func() {
+			s.world.say("LateApply", append(s.from(), field{"index", index})...)
+		})
 	}
 }
 
