@@ -220,6 +220,14 @@ def test_the_courses_network_delays_nothing_while_it_is_reliable(lab_with, run, 
     assert delays(AS_COURSE) == 0
 
 
+def test_the_courses_tester_delays_no_goroutine(lab_with, run, tmp_path):
+    def has_delays(mode):
+        run(lab_with(2022, ""), "TestBasicAgree2B", mode=mode)
+        return next(iter(read_trace(tmp_path / "trace.jsonl"))).delays
+
+    assert (has_delays(USUAL_MODE), has_delays(AS_COURSE)) == (True, False)
+
+
 def test_a_restarted_server_may_skip_only_what_it_had_applied(lab_with, run):
     lab = lab_with(2022, "skips its log")
     assert run(lab, "TestPersist12C", mode=AS_COURSE).verdict is Verdict.PASSED
