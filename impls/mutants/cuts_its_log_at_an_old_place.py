@@ -3,7 +3,7 @@
 Written by somebody who computes before taking a lock. A snapshot of the leader's may have come in between, and replaced them already.
 """
 # breaks: safety | Raft §7: a snapshot replaces the entries up to its last index, and no others
-# caught: lab - | oracles - | storm - | chaos 5 TestSnapshotAmongEntriesChaos | race -
+# caught: lab - | oracles - | storm - | chaos 10 TestTwoSnapshotsChaos | race -
 
 from reference import Log
 from reference import Raft as Reference

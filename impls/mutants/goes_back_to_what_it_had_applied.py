@@ -3,7 +3,7 @@
 Written by somebody who counts an entry as applied only when the service has it.
 """
 # breaks: safety | Raft §7: after a snapshot, a server goes on with the entry behind it
-# caught: lab 16 TestSnapshotBasic2D | oracles 16 TestSnapshotBasic2D | storm 2 TestSlowServiceStorm | chaos 7 TestSnapshotAmongEntriesChaos
+# caught: lab 16 TestSnapshotBasic2D | oracles 16 TestSnapshotBasic2D | storm 3 TestSlowServiceStorm | chaos 7 TestSnapshotAmongEntriesChaos
 
 from reference import ApplyMsg
 from reference import Raft as Reference

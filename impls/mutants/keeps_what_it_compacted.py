@@ -3,7 +3,7 @@
 Written by somebody who trims a list by a view of it; here, by a chain of what was before.
 """
 # breaks: resources | Raft §7; the lab (2D): discarded entries must be garbage
-# caught: lab - | oracles 1 TestSnapshotInstall2D | storm 1 TestSlowServiceStorm | chaos 1 TestCrashBetweenTwoSavesChaos
+# caught: lab - | oracles 1 TestSnapshotInstall2D | storm 2 TestSlowServiceStorm | chaos 1 TestCrashBetweenTwoSavesChaos
 # expect: TestLongLife2S failed: log entries in memory
 
 from reference import Raft as Reference

@@ -4,7 +4,7 @@ Written by somebody who does not want to read from the disk under the lock. If t
 for the older one, and applies again what it contains.
 """
 # breaks: safety | Raft §7, Figure 13: last_included_index belongs to the data
-# caught: lab 8 TestSnapshotBasic2D | oracles 8 TestSnapshotBasic2D | storm 7 TestSnapshotCrashStorm | chaos 1 TestCrashAroundSavesChaos
+# caught: lab 8 TestSnapshotBasic2D | oracles 8 TestSnapshotBasic2D | storm 7 TestSnapshotCrashStorm | chaos 1 TestEntriesBelowSnapshotChaos
 
 from collections.abc import Callable
 from typing import Any

@@ -4,7 +4,7 @@ Written by somebody who writes ``start_election(self.current_term + 1)``. Meanwh
 that term, or have gone beyond it.
 """
 # breaks: safety | Raft §5.2, Figure 2: one vote in a term
-# caught: lab - | oracles - | storm - | chaos 1 TestManyCandidatesChaos
+# caught: lab - | oracles - | storm - | chaos 1 TestFrozenLeaderChaos
 
 import threading
 

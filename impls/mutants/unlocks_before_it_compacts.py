@@ -3,7 +3,7 @@
 Written by somebody who keeps critical sections short. A leader's newer snapshot may arrive in between.
 """
 # breaks: safety | Raft §7: a snapshot never replaces a newer one
-# caught: lab - | oracles - | storm 4 TestSnapshotStorm
+# caught: lab - | oracles - | storm 5 TestSnapshotStorm
 
 from reference import Raft as Reference
 

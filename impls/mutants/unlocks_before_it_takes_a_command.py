@@ -3,7 +3,7 @@
 Written by somebody who reuses what is there. The entry may get a term that another server leads.
 """
 # breaks: safety | Raft §5.2: a server appends commands in terms that it leads
-# caught: lab - | oracles - | storm 1 TestLateMessagesStorm
+# caught: lab - | oracles - | storm 1 TestLateRepliesStorm
 
 from typing import Any
 
