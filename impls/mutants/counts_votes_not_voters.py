@@ -4,7 +4,7 @@ Written by somebody whose candidate asks again while it waits, and whose network
 """
 # breaks: safety | Raft §5.2: votes of a majority of servers
 # caught: lab 3 TestFigure8Unreliable2C | oracles 1 TestFigure8Unreliable2C | storm 6 TestMinorityStorm | chaos 1 TestManyCandidatesChaos
-# expect: TestDelays2N seed 2 failed: without the votes of a majority
+# expect: TestDelays2N seed 1 failed: without the votes of a majority
 
 from reference import Raft as Reference
 from reference import RequestVoteArgs, RequestVoteReply

@@ -6,7 +6,7 @@ forgets that there are two more ways out of office: a newer term in a message, a
 # breaks: safety | Raft §5.1: a leader that sees a newer term is one no more
 # caught: lab 1 TestReElection2A | oracles 1 TestReElection2A | storm 1 TestLateMessagesStorm | chaos 1 TestManyCandidatesChaos
 # expect: TestReElection2A failed: has two leaders
-# expect: TestMajority2N seed 2 failed: has two leaders
+# expect: TestMajority2N seed 8 failed: has two leaders
 # expect: TestOneCable2N seed 1 failed: has two leaders
 
 from reference import LEADER

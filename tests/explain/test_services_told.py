@@ -29,8 +29,8 @@ SERVICES = {
     "waits_for_ever": ("TestCutOffLeaderStormKV", "index_lost", "a different command"),
 }
 """By mutant: a test that convicts it, the cause, and words of its text."""
-FIRST_SEEDS = {"remembers_only_the_newest": 2}
-"""Seed 1 convicts it, too, but its text names no next write."""
+FIRST_SEEDS = {"remembers_only_the_newest": 2, "registers_after_start": 2}
+"""Seed 1 convicts these, too, but its text names no next write, or only a waiting handler."""
 RAFTS = {
     "commits_alone": ("TestCutOffLeaderStormKV", "in Raft", "_advance_commit_index"),
     "forgets_its_log": ("TestCrashDuringCallsStormKV", "in Raft", None),

@@ -85,7 +85,8 @@ WRONG = {
 def test_a_raft_that_breaks_a_sentence_is_named(name, tmp_path, monkeypatch):
     assert name in WRONG, f"Add a Raft that breaks the sentence {name!r} to WRONG in this file."
     (expected, source), test = WRONG[name], SENTENCES[name].test
-    run = run_with_fields(raft_of(source, tmp_path), test)
+    seed = 2 if name in ("new_entries", "leader_appends") else 1  # with seed 1, another check comes first
+    run = run_with_fields(raft_of(source, tmp_path), test, seed)
     if expected.islower():
         assert run.mistakes() == [expected]
         assert run.result.failure or test in REACHING_TESTS

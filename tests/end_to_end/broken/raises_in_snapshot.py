@@ -2,7 +2,7 @@
 
 Written by somebody who subtracts the base index once too often.
 """
-# expect: TestSnapshotBasic2D crashed: IndexError: list index out of range in snapshot()
+# expect: TestSnapshotBasic2D seed 2 crashed: IndexError: list index out of range in snapshot()
 
 from reference import Raft as Reference
 

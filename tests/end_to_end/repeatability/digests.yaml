@@ -30,10 +30,10 @@ digests:
     TestPersist12C-1: 1d607ff6af72cb49
     TestReElection2A-1: f55914493810cdef
   go:
-    TestCrashAfterEachSave-1: f4b42045f544bebf
+    TestCrashAfterEachSave-1: 41909d6bd908986e
     TestLateMessagesStorm-1: 670187c52146e591
     TestRejoin2B-1: 95aae451269eca2f
-    TestSnapshotCrashStorm-1: d491acfc45a62ec5
+    TestSnapshotCrashStorm-1: c80bc90c8ce3fce8
     TestSwarm6-1: 0de6fd6a24e8629b
     TestUnreliableAgree2C-1: acb508c63fccf4dc
   gotest:

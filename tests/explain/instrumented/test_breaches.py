@@ -40,7 +40,6 @@ BUGS = {
         "self.match_index = [0] * len(self._peers)",
         "pass",
         "storm::TestMinorityStorm",
-        seed=3,
         given=(
             ("match_index: list[int] = []", "match_index = [0] * len(peers)"),
             ("self.match_index[peer] + 1)", "1)"),

@@ -21,8 +21,10 @@ COVERED = covered_lines("")
 NO_MAJORITY = {"[-self.majority]": "[-1]"}
 
 
-def report_of(folder, *arguments):
-    done = run_raftkit("test", *arguments, "-j1", "--seed=1", "--json", folder / "report.json", cwd=folder)
+def report_of(folder, *arguments, seed=1):
+    done = run_raftkit(
+        "test", *arguments, "-j1", f"--seed={seed}", "--json", folder / "report.json", cwd=folder
+    )
     return done, json.loads((folder / "report.json").read_text())["tests"]
 
 
@@ -127,7 +129,7 @@ def test_a_candidate_that_waits_for_all_replies_is_told_so(tmp_path):
         ),
         "self.count_vote(peer)": "self.votes.add(peer)",
     }
-    done, _ = report_of(changed_example(tmp_path, "with_fastapi", changes), "TestReElection2A")
+    done, _ = report_of(changed_example(tmp_path, "with_fastapi", changes), "TestReElection2A", seed=2)
     assert "It got no reply from" in " ".join(done.stdout.split())
     assert "hid an exception" not in done.stdout
 

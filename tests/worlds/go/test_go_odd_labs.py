@@ -35,7 +35,7 @@ ODD: dict[str, Change] = {
         PERSISTER: (r"$", "\nfunc (rf *Raft) persist() { rf.persister.SaveRaftState(rf.encoded()) }\n"),
     },
     "a-message-before-make-returns": {
-        RAFT: (TICKER, "\tapplyCh <- ApplyMsg{SnapshotValid: true, SnapshotIndex: 0}\n\tgo rf.ticker()\n")
+        RAFT: (TICKER, "\tgo func() { applyCh <- ApplyMsg{SnapshotValid: true} }()\n\tgo rf.ticker()\n")
     },
     "an-apply-channel-that-is-closed": {
         RAFT: (r"\t\tif rf\.killed\(\) \{\n", "\t\tif rf.killed() {\n\t\t\tclose(applyCh)\n")

@@ -75,7 +75,7 @@ def test_a_locked_process_gives_the_same_bytes(
 def test_schedulers_become_first_in_first_out_alike(deviations: int, tmp_path: Path) -> None:
     """Here and in a locked process, in one world and apart; and the seed's choices are not all the same ones."""
     lab = (suites_dir() / "2C.yaml").read_text()
-    bound = lab.replace("  TestPersist22C:\n", f"  TestPersist22C:\n    deviations: {deviations}\n")
+    bound = lab.replace("  TestPersist22C:\n", f"  TestPersist22C:\n    deviations: {deviations}\n", 1)
     suite = tmp_path / "2C.yaml"
     suite.write_text(bound)
     digests = {}
