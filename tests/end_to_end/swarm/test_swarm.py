@@ -137,7 +137,7 @@ def test_a_failure_shows_what_was_drawn_and_shrinks(tmp_path, monkeypatch):
             {"AppliedOutOfOrder", "SnapshotMismatch"},
             (4, 5),
         ),
-        ("kv/repeats_an_overtaken_write.py", "kv", "TestAimed", {"NotLinearizable"}, (1, 2)),
+        ("kv/repeats_an_overtaken_write.py", "kv", "TestAimed", {"NotLinearizable"}, (3, 8)),
     ],
 )
 def test_an_aimed_storm_convicts_the_bug(bug, part, name, kinds, seeds):
