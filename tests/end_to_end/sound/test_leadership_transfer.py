@@ -72,6 +72,6 @@ def test_a_step_is_excused_only_by_a_transfer_that_it_names(step, kind, hands_ov
 def test_a_transfer_before_a_follower_learns_of_a_commit_fails_no_scenario():
     """The new leader commits the entries of the old term only with one of its own (Raft §5.4.2)."""
     suite = suites_dir() / "chaos" / "tails.yaml"
-    result = run(suite, "TestLongTailChaos", DESIGNS / "hands_over_its_office.py", seed=1, apart=True)
+    result = run(suite, "TestLongTailChaos", DESIGNS / "hands_over_its_office.py", seed=70, apart=True)
     assert result.verdict == "not_applicable"
     assert "have applied index" in result.failure.observed
