@@ -129,7 +129,7 @@ def test_a_candidate_that_waits_for_all_replies_is_told_so(tmp_path):
         ),
         "self.count_vote(peer)": "self.votes.add(peer)",
     }
-    done, _ = report_of(changed_example(tmp_path, "with_fastapi", changes), "TestReElection2A", seed=2)
+    done, _ = report_of(changed_example(tmp_path, "with_fastapi", changes), "TestReElection2A", seed=3)
     assert "It got no reply from" in " ".join(done.stdout.split())
     assert "hid an exception" not in done.stdout
 
