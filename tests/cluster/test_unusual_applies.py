@@ -90,14 +90,14 @@ def skip_index_1_after_a_restart(lab, other_applies_after_ns):
     lab.cluster.sleep(SECOND)
 
 
-def test_an_old_edition_may_skip_an_index_that_another_server_soon_applies(lab):
-    remarks = use_services(lab, tester=TESTER_2021)
+def test_a_server_that_runs_apart_may_skip_an_index_that_another_server_soon_applies(lab):
+    remarks = use_services(lab, tester=TESTER_2021, sees_late_applies=False)
     lab.run(lambda: skip_index_1_after_a_restart(lab, 500 * MS))
     assert (lab.group.logs.applied[0], remarks) == ({1: "a", 2: "b"}, ["LogNotAppliedAgain"])
 
 
 def test_a_skipped_index_that_no_server_applies_in_time_is_a_gap(lab):
-    remarks = use_services(lab, tester=TESTER_2021)
+    remarks = use_services(lab, tester=TESTER_2021, sees_late_applies=False)
     with pytest.raises(RunFailed):
         lab.run(lambda: skip_index_1_after_a_restart(lab, 2 * SECOND))
     assert (lab.group.logs.gap, remarks) == ((0, 1), [])
@@ -181,8 +181,9 @@ def test_only_the_tester_of_2025_forgets_at_a_restart_what_was_applied(tester, i
 
 
 @pytest.mark.parametrize("is_late", [False, True])
-def test_the_course_takes_what_a_crashed_server_still_applies(is_late, lab):
-    use_services(lab, tester=TESTER_2022, is_as_course=True)
+@pytest.mark.parametrize("options", [{"tester": TESTER_2022, "is_as_course": True}, {"tester": TESTER_2021}])
+def test_a_server_may_skip_only_what_it_has_applied_before_or_after_its_crash(is_late, options, lab):
+    use_services(lab, **options)
 
     def steps():
         hand_over(lab, ApplyMessage(1, 1, 1, encode("a")))

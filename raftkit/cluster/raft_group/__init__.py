@@ -20,7 +20,7 @@ from raftkit.cluster.raft_group._group import RaftGroup
 from raftkit.cluster.raft_group._membership import Membership
 from raftkit.cluster.raft_group._observed import ObservedGroup
 from raftkit.cluster.raft_group._reads import Reads
-from raftkit.cluster.raft_group._service import SNAPSHOT_EVERY, ServiceOptions
+from raftkit.cluster.raft_group._service_options import SNAPSHOT_EVERY, ServiceOptions
 from raftkit.cluster.raft_group._snapshot_bytes import SnapshotSizes
 
 __all__ = [

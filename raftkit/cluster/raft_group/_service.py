@@ -7,23 +7,24 @@ over ``apply_ch.put`` which its ``snapshot`` needs stands still here.
 
 from collections import deque
 from collections.abc import Callable
-from dataclasses import replace
+from dataclasses import asdict, replace
 from typing import Any
 
 import msgspec
 
 from raftkit.cluster import Cluster
+from raftkit.cluster.raft_group import _service_warnings as warnings
 from raftkit.cluster.raft_group._applied_logs import AppliedLogs
-from raftkit.cluster.raft_group._snapshot_bytes import Contents, SnapshotBytes, SnapshotSizes
+from raftkit.cluster.raft_group._service_options import ServiceOptions
+from raftkit.cluster.raft_group._snapshot_bytes import Contents, SnapshotBytes
 from raftkit.cluster.raft_group._tester_check_failures import corrupt_snapshot, snapshot_mismatch
-from raftkit.course.testers import OWN_TESTER, ApplyFault, Tester
+from raftkit.course.testers import ApplyFault
 from raftkit.errors import RunFailed
 from raftkit.model import MS, BeyondCourse, Remark
 from raftkit.oracles.shared.applied_in_order import old_snapshot
 from raftkit.trace import Applied, Restored, SnapshotApplied, SnapshotTaken
 from raftkit.worlds import ApplyMessage, Snapshot, TakeApply
 
-SNAPSHOT_EVERY = 10
 STAGGER = 3
 """Indexes by which the snapshots of neighbours lie apart, where they do; it shares no factor with ten."""
 SLOW_NS = 250 * MS
@@ -40,38 +41,6 @@ ADAPTER_IMAGE = b"\x00service"
 """Marks the saved state of a Go adapter (``imageStart`` in service.go). Its library's snapshot is one of the service
 and the commands since, so a newer one may contain an older one of the service."""
 _decode = msgspec.msgpack.Decoder().decode
-
-
-class ServiceOptions(msgspec.Struct, frozen=True, kw_only=True):
-    """How the services of a group behave.
-
-    Attributes:
-        snapshots: Whether a service makes snapshots.
-        every: After how many applied entries it makes the next.
-        sizes: Draws the sizes to which snapshots are padded; None for no padding.
-        staggered: Whether each service makes its snapshots at different indexes.
-        slow: Whether one service at a time is slow for some entries.
-        tester: The tester whose service they stand for.
-        is_as_course: Whether they allow all that this tester does not notice.
-    """
-
-    snapshots: bool = False
-    every: int = SNAPSHOT_EVERY
-    sizes: SnapshotSizes | None = None
-    staggered: bool = False
-    slow: bool = False
-    tester: Tester = OWN_TESTER
-    is_as_course: bool = False
-
-    @property
-    def missed(self) -> ApplyFault:
-        """The faults that the course's tester does not notice in this test."""
-        return self.tester.misses_with_snapshots if self.snapshots else self.tester.misses
-
-    @property
-    def allowed(self) -> ApplyFault:
-        """The faults that get only a warning."""
-        return self.tester.allows | self.missed if self.is_as_course else self.tester.allows
 
 
 class _Reading:
@@ -140,20 +109,13 @@ class TesterService:
             self._cluster.kernel.wake(self._task)
 
     def on_snapshot_shrunk(self, old: bytes, new: bytes) -> None:
-        """Remark on a saved snapshot that goes back. It does harm only if the server restarts before the next one."""
+        """Remark on a saved snapshot that goes back."""
         if ADAPTER_IMAGE in self._cluster.disk(self._server)[0]:
             return
         before = self._snapshots.read(old, self.last_applied)
         after = self._snapshots.read(new, self._logs.highest_applied)
         if before and after and after[0] < before[0]:
-            self._remark(
-                "OlderSnapshotSaved",
-                "a server replaces its saved snapshot with an older one",
-                expected="a server keeps the snapshot with the higher index (Raft §7, Figure 13)",
-                observed=f"server {self._server} replaced a snapshot up to index {before[0]} with a "
-                f"snapshot up to index {after[0]}",
-                advice="hold the lock from the comparison of the two snapshots' indexes until the save",
-            )
+            self._warn(warnings.older_snapshot_saved(self._server, before[0], after[0]))
 
     def on_start(self) -> None:
         """The server's constructor is about to be called."""
@@ -177,12 +139,7 @@ class TesterService:
         may_be_unread = self._may_resume and ApplyFault.OWN_SAVED_FORM in self._allowed
         if may_be_unread and self._snapshots.read(snapshot, had_applied) is None:
             self._has_unread_snapshot = True
-            self._remark(
-                "SnapshotSavedInOwnForm",
-                f"server {self._server} saves a snapshot in a form of its own, which its service cannot read",
-                expected="after a restart, the persister returns the same bytes that the service passed to Snapshot",
-                advice="save the snapshot's bytes unchanged, and its index and term with the Raft state",
-            )
+            self._warn(warnings.snapshot_in_own_form(self._server))
             return
         index, commands = self._open(snapshot, had_applied)
         self._log = commands
@@ -273,22 +230,13 @@ class TesterService:
         if self._options.tester.wants_ints and type(command) is not int:
             return
         self._logs.allow(command)
-        self._remark(
-            "OwnCommandApplied",
-            f"server {self._server} applies a command that no client sent, at index {index}",
-            expected="only commands that were passed to Start: some of the course's tests count on their indexes",
-            advice="add no entry of your own to the log, such as a no-op",
-        )
+        self._warn(warnings.own_command(self._server, index))
 
     def _ignore(self, index: int, command: Any) -> None:
         """Drop an old command. It must still be the one that was applied at its index."""
         if index > 0:
             self._logs.check_command(self._server, index, command)
-        self._remark(
-            "OldCommandApplied",
-            f"server {self._server} applies index {index} after index {self.last_applied}",
-            advice="apply commands and snapshots in one goroutine, or let your service ignore old commands",
-        )
+        self._warn(warnings.old_command(self._server, index, self.last_applied))
 
     def _resume(self, index: int) -> None:
         """Take the commands before ``index`` as applied by an earlier incarnation.
@@ -304,12 +252,7 @@ class TesterService:
         else:
             return
         if not self._has_unread_snapshot:
-            self._remark(
-                "LogNotAppliedAgain",
-                f"after a restart, server {self._server} begins to apply at index {index}, not {self.last_applied + 1}",
-                advice="do not save lastApplied: a service that keeps its state in memory needs all commands again",
-                observed="the tester of this lab's edition remembers what a server had applied before its crash",
-            )
+            self._warn(warnings.skipped_log(self._server, index, self.last_applied))
         self._log += [self._logs.committed_command[each][1] for each in range(self.last_applied + 1, index)]
         self.last_applied = index - 1
         self._logs.remember(self._server, self._log)
@@ -317,27 +260,13 @@ class TesterService:
 
     def _may_have_applied(self, index: int) -> bool:
         """Whether an earlier incarnation may have got as far as an index."""
-        if not self._options.is_as_course:
-            return (
-                True  # in a grading run, a crash ends the server's process, and with it what was on its way
-            )
+        if not self._options.sees_late_applies:
+            return True  # the crash has ended what was on its way, so nothing proves the opposite
         had_taken = self._logs.highest_offered.get(self._server, 0)
         return index <= max(had_taken, self._cluster.applied_late(self._server))
 
-    def _remark(
-        self, kind: str, summary: str, *, advice: str, expected: str = "", observed: str = ""
-    ) -> None:
-        self._on_remark(
-            Remark(
-                kind=kind,
-                summary=summary,
-                expected=expected or f"index {self.last_applied + 1} comes next (Raft §5.3)",
-                observed=observed or "the tester of this lab's edition does not check this",
-                advice=advice,
-                at_ns=self._cluster.now_ns,
-                servers=(self._server,),
-            )
-        )
+    def _warn(self, warning: warnings.ServiceWarning) -> None:
+        self._on_remark(Remark(**asdict(warning), at_ns=self._cluster.now_ns, servers=(self._server,)))
 
     def _is_slow_at(self, index: int) -> bool:
         members = list(self._logs.applied)
@@ -367,12 +296,7 @@ class TesterService:
         """Object to a snapshot that is older than the service's state, unless that is allowed."""
         if ApplyFault.OLD_SNAPSHOT not in self._allowed:
             raise self._marked(old_snapshot(self._server, index, self.last_applied), ApplyFault.OLD_SNAPSHOT)
-        self._remark(
-            "OldSnapshotApplied",
-            f"server {self._server} applies a snapshot up to index {index} after index {self.last_applied}",
-            expected="a snapshot never takes the service back (Raft §7)",
-            advice="drop a snapshot whose index is not above lastApplied",
-        )
+        self._warn(warnings.old_snapshot(self._server, index, self.last_applied))
 
     def _open(self, snapshot: bytes, index: int, *, is_claimed: bool = False) -> Contents:
         """Return a snapshot's contents. ``index`` is the one that the server has claimed, or else a likely one."""
@@ -388,12 +312,7 @@ class TesterService:
             raise error
         if ApplyFault.CHANGED_SNAPSHOT not in self._allowed:
             raise self._marked(error, ApplyFault.CHANGED_SNAPSHOT)
-        self._remark(
-            "ChangedSnapshotApplied",
-            f"server {self._server} changes the bytes of its service's snapshots",
-            expected="the bytes that were passed to Snapshot for this index, unchanged",
-            advice="save and send a snapshot's index and term beside its bytes",
-        )
+        self._warn(warnings.changed_snapshot(self._server))
         return as_course
 
 
