@@ -40,8 +40,8 @@ OPTION_GROUPS = {
     "--follow --help",
     "Limits": "--test-limit --total-limit --cpu-limit --memory-limit",
     RARELY_USED: "--share --join --again --trust --trust-go --condition --preempt --disk --no-held-calls "
-    "--check-determinism --dask --sequential --apart --clock --clock-factor --schedule --durations --keep --archive "
-    "--color --pager --width",
+    "--replace-persister --check-determinism --dask --sequential --apart --clock --clock-factor --schedule "
+    "--durations --keep --archive --color --pager --width",
 }
 """Each heading, with its options by their longest names."""
 OTHER_HEADINGS = {

@@ -138,6 +138,9 @@ class SuiteOptions:
     no_held_calls: Annotated[bool, typer.Option("--no-held-calls", help=RUN_OPTIONS["--no-held-calls"])] = (
         False
     )
+    replace_persister: Annotated[
+        bool, typer.Option("--replace-persister", help=RUN_OPTIONS["--replace-persister"])
+    ] = False
     race: RaceOption = False
     clock_factor: ClockFactorOption = 1
     disk: DiskOption = DiskModel.KILL
@@ -152,6 +155,7 @@ class SuiteOptions:
             checks_rules=self.oracles is OracleSet.ALL and is_typed(common.context, "oracles"),
             preempt=self.preempt,
             holds_calls=not self.no_held_calls,
+            replace_persister=self.replace_persister,
             race=self.race,
             clock_factor=self.clock_factor,
             disk=self.disk,

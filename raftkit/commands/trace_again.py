@@ -149,7 +149,9 @@ def _run_suite(stored: UntracedRuns, run: UntracedRun, scratch: Path) -> Result:
             suite=run.suite,
             test=run.test,
             implementation=child.check(
-                stored.implementation.spec, isolate=stored.mode.isolate, as_graded=stored.mode.is_as_graded
+                stored.implementation.spec,
+                isolate=stored.mode.isolate,
+                replace_persister=stored.mode.replace_persister,
             ),
             seed=run.seed,
             limits=stored.limits,

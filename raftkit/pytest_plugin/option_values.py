@@ -77,6 +77,7 @@ def _mode(config: pytest.Config) -> RunMode:
         oracles=OracleSet(given_value(config, "--oracles") or OracleSet.ALL),
         preempt=bool(given_value(config, "--preempt")),
         holds_calls=not given_value(config, "--no-held-calls"),
+        replace_persister=bool(given_value(config, "--replace-persister")),
         race=bool(given_value(config, "--race")),
         clock=Clock(given_value(config, "--clock") or Clock.VIRTUAL),
         fail_on_remarks=bool(given_value(config, "--fail-on-warnings")),

@@ -32,6 +32,7 @@ _FLAGS = (
     "--apart",
     "--preempt",
     "--no-held-calls",
+    "--replace-persister",
     "--race",
     "--fail-on-warnings",
     "--check-determinism",

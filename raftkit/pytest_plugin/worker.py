@@ -140,7 +140,7 @@ class PytestWorker:
             self._child.check(
                 self._settings.spec,
                 isolate=self._settings.mode.isolate,
-                as_graded=self._settings.mode.is_as_graded,
+                replace_persister=self._settings.mode.replace_persister,
             )
             self._has_checked_implementation = True
 

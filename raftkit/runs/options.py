@@ -30,8 +30,10 @@ RUN_OPTIONS = {
     "check each server's state (term, vote, log) in some runs. all: check the state in every passing run. "
     "lab: make only the checks of the course's tests; a Go lab gets the verdict of its own tester.",
     "--preempt": "Python only. Allow a thread switch after any line of code.",
-    "--no-held-calls": "Run as grade does. No test delays an RPC before its arguments are serialized, which catches "
-    "code that changes the arguments meanwhile. A Go lab gets raftkit's Persister instead of its own.",
+    "--no-held-calls": "Some tests delay an RPC before its arguments are serialized, to catch code that "
+    "changes the arguments meanwhile. This option turns those delays off, as grade always does.",
+    "--replace-persister": "Go only. Use raftkit's Persister instead of the lab's own, as grade does if the "
+    "rubric has no handout.",
     "--race": "Find data races between threads or goroutines. For Python, this also turns on --preempt.",
     "--fail-on-warnings": "Also fail if a passing run breaks a rule of Raft (a finding), or gets a warning about "
     "poor behaviour, such as too many heartbeats.",
@@ -91,6 +93,7 @@ def mode_options(mode: RunMode) -> list[str]:
         f"--oracles={mode.oracles.value}": mode.oracles is not OracleSet.ALL or mode.checks_rules,
         "--preempt": mode.preempt,
         "--no-held-calls": not mode.holds_calls,
+        "--replace-persister": mode.replace_persister,
         "--race": mode.race,
         "--calm": mode.calm,
         "--harsh": mode.condition is Harshness.SLOW_PLACES,

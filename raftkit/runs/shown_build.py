@@ -63,5 +63,11 @@ def make_first_build(location: Location, mode: RunMode) -> None:
         return
     if not library_mark(toolchain, mode).exists():
         with shown_build(root, mode), suppress(ContractError):
-            build(location, mode.clock, isolate=mode.isolate, race=mode.race, as_graded=mode.is_as_graded)
+            build(
+                location,
+                mode.clock,
+                isolate=mode.isolate,
+                race=mode.race,
+                replace_persister=mode.replace_persister,
+            )
             go_remarks(location, mode)  # the first time, vet reads all of Go's library

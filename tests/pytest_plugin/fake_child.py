@@ -41,9 +41,9 @@ def run_case(request, *, on_log, on_failure):
     return result
 
 
-def check(implementation, isolate, as_graded):
+def check(implementation, isolate, replace_persister):
     if isolate:
-        return load_harness()[1](implementation, isolate, as_graded)
+        return load_harness()[1](implementation, isolate, replace_persister)
     module = runpy.run_path(implementation)
     if "behave" not in module:
         raise ContractError(

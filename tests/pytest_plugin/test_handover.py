@@ -64,7 +64,7 @@ def test_the_command_and_plain_pytest_make_the_same_settings(
     line = (
         "2A.yaml --impl raft.py --seeds 3..4 --test-limit 7s --total-limit 9s --cpu-limit 5s --memory-limit 2GiB "
         "--isolate --apart --oracles lab --preempt --race --clock-factor 2 --disk power --schedule 10 "
-        "--fail-on-warnings --check-determinism --no-held-calls --log-level info"
+        "--fail-on-warnings --check-determinism --no-held-calls --replace-persister --log-level info"
     )
     arguments = line.split()
     handed: list[Settings] = []

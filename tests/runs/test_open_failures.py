@@ -76,6 +76,7 @@ def still_open() -> str:
         pytest.param("A1-", "A1+ A2+", EDITED | {"mode": LAB}, "A1", id="edit-and-fewer-oracles"),
         pytest.param("A1-", "A1+ A2+", EDITED | {"mode": RunMode(calm=True)}, "A1", id="edit-and-calm"),
         pytest.param("A1-", "A1+", EDITED | {"mode": RunMode(holds_calls=False)}, "A1", id="no-held-calls"),
+        pytest.param("A1-", "A1+", EDITED | {"mode": RunMode(replace_persister=True)}, "A1", id="persister"),
         pytest.param("A1-", "A2s", EDITED, "A1", id="edit-and-a-skip"),
         pytest.param("A1-", "A2?", EDITED, "A1 A2", id="edit-and-an-error"),
         pytest.param("A1+ B1t", "B1+", {}, "A1 B1", id="total-limit-needs-all-tests"),

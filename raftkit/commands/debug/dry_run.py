@@ -67,7 +67,7 @@ def dry_run_of_suite(replay: ReplayPlan, plan: ProbePlan, stored: Path, scratch:
     """Run a test of raftkit's, whose failure is in the folder ``stored``."""
     test = find_test(replay.request)
     location = replay.request.fitted(has_clerks=test.clerks > 0).location
-    built, sites = build_probed(location, as_graded=replay.request.mode.is_as_graded)
+    built, sites = build_probed(location, replace_persister=replay.request.mode.replace_persister)
     program = Path(shutil.copy(built, scratch / "lab"))
     plan = replace(plan, first_clerk=test.servers, clock_factor=replay.request.mode.clock_factor)
     plan.write(program, sites)

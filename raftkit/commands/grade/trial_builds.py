@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -55,28 +55,30 @@ def trial_builds(
 
 
 def _try(one: UnpackedSubmission, rubric: Rubric, mode: RunMode) -> TrialBuild:
-    implementation = str(one.folder / one.implementation)
-    needed: list[Build] = [partial(_build_world, lambda: implementation, mode)] if rubric.suite_tests else []
+    needed: list[Build] = []
     others: list[Build] = []
     suspicions: tuple[Suspicion, ...] = ()
     if handout := rubric.handout:
         labs = dict.fromkeys(test.test.lab for test in rubric.tests if test.test.lab)
         copy = lay_out(handout, labs, one, isolate=mode.isolate)
         suspicions = copy.suspicions
+        one = replace(one, in_handout=copy.raft)
         for lab in labs:
             package = Package(copy.root / lab, copy.root, f"{handout.module}/{lab}")
             (needed if lab == rubric.tests[0].test.lab else others).append(
                 partial(build_tests, package, course_mode(mode))
             )
+    if rubric.suite_tests:
+        needed.insert(0, partial(_build_world, lambda: one.tested, one.mode(mode)))
     if of_service := next((test.test for test in rubric.suite_tests if test.test.has_clerks), None):
-        others.append(partial(_build_world, partial(spec_for, implementation, of_service), mode))
+        others.append(partial(_build_world, partial(spec_for, one.tested, of_service), one.mode(mode)))
     refusals = list(filter(None, map(_error, needed)))
     lines = dict.fromkeys(map(_line, [*refusals, *filter(None, map(_error, others))]))
     return TrialBuild("\n".join(lines), refusals[0] if refusals else None, suspicions)
 
 
 def _build_world(spec: Callable[[], str], mode: RunMode, folder: Path) -> None:
-    try_build(locate(spec()), folder, isolate=mode.isolate)
+    try_build(locate(spec()), folder, isolate=mode.isolate, replace_persister=mode.replace_persister)
 
 
 def _error(build: Build) -> ContractError | None:

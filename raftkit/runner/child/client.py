@@ -174,7 +174,7 @@ class RunnerClient:
             self._process = None
         self._is_idle = False
 
-    def check(self, implementation: str, *, isolate: bool = False, as_graded: bool = False) -> str:
+    def check(self, implementation: str, *, isolate: bool = False, replace_persister: bool = False) -> str:
         """Look at an implementation's shape, in the child; return its absolute spec.
 
         When we cannot look, by a fault of our own, the spec comes back as it is: that says nothing
@@ -189,9 +189,11 @@ class RunnerClient:
         limits_only = RunRequest(
             suite="", test="", implementation=implementation, seed=0, limits=CHECK_LIMITS
         )
-        answer = self._ask(CheckCommand(implementation, isolate, as_graded), limits_only, about, None)
+        answer = self._ask(CheckCommand(implementation, isolate, replace_persister), limits_only, about, None)
         if isinstance(answer, Result) and was_killed(answer):  # as in `run_with_machine_check`
-            answer = self._ask(CheckCommand(implementation, isolate, as_graded), limits_only, about, None)
+            answer = self._ask(
+                CheckCommand(implementation, isolate, replace_persister), limits_only, about, None
+            )
         if isinstance(answer, CheckPassed):
             return answer.implementation
         if answer.verdict is Verdict.ERROR:

@@ -20,7 +20,7 @@ class CheckCommand(msgspec.Struct, frozen=True, tag="check"):
 
     implementation: str
     isolate: bool = False
-    as_graded: bool = False
+    replace_persister: bool = False
 
 
 class RunCommand(msgspec.Struct, frozen=True, tag="run"):

@@ -148,6 +148,7 @@ def _has_options_of(entry: FailedRuns, command: FailedRuns) -> bool:
         now.oracles not in (before.oracles, OracleSet.ALL)
         or (now.calm and not before.calm)
         or (before.holds_calls and not now.holds_calls)
+        or (now.replace_persister and not before.replace_persister)
     )
     # After an edit, a pass counts without the log level, which the user has mostly added only to see more.
     needed = mode_options(replace(before, holds_calls=True, log_level=msgspec.UNSET))

@@ -296,7 +296,9 @@ def run_and_examine(request: RunRequest, about: RunInfo) -> Result:
     with closing(RunnerClient()) as child:
         child.start()
         spec = child.check(
-            request.implementation, isolate=request.mode.isolate, as_graded=request.mode.is_as_graded
+            request.implementation,
+            isolate=request.mode.isolate,
+            replace_persister=request.mode.replace_persister,
         )
         request = replace(request, implementation=spec)
         return child.examine(request, child.run(request, about))

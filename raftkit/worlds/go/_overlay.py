@@ -47,12 +47,12 @@ def write_overlay(
     left_out: Collection[Path] = (),
     additions: NeededAdditions | None = None,
     *,
-    as_graded: bool = False,
+    replace_persister: bool = False,
 ) -> tuple[Replacements, Path]:
     """Write what the build sees into the survey's folder; return the replacements and the go.mod.
 
     Files that are ``left_out`` are not seen, nor are those of a harness that is known, except for ``additions``.
-    With ``as_graded``, raftkit's Persister takes the place of the lab's.
+    With ``replace_persister``, raftkit's Persister takes the place of the lab's.
 
     Raises:
         ContractError: The toolchain is one that we do not know how to change, or the lab's shape is none.
@@ -80,7 +80,7 @@ def write_overlay(
         if file.path in left_out or is_harness(file):
             seen.hide(file.path)
     if shape.persister:
-        _put_persister(seen, survey, location, shape, additions, as_graded=as_graded)
+        _put_persister(seen, survey, location, shape, additions, replace_persister=replace_persister)
     # With a method String, %v prints an end differently. So ours has one only if the lab's own has.
     if not find(survey.reader.package(network), "ClientEnd.String"):
         for path in (_free_path(network / "labrpc.go", additions.files), root / DRIVER / "main.go"):
@@ -95,7 +95,7 @@ def _put_persister(
     shape: LabLayout,
     additions: NeededAdditions,
     *,
-    as_graded: bool,
+    replace_persister: bool,
 ) -> None:
     """Keep the lab's Persister, or put in raftkit's. Of a tester's package, only what the lab needs stays."""
     reader = survey.reader_of(seen)
@@ -103,7 +103,7 @@ def _put_persister(
     files = reader.package(folder)
     # raftkit's Raft calls the methods of one edition, whatever the service's own is.
     is_on_reference = location.service is not None and location.service.on_reference
-    own_fields = None if as_graded or is_on_reference else saved_fields(files)
+    own_fields = None if replace_persister or is_on_reference else saved_fields(files)
 
     if shape.persister != location.module:
         kept, ours = set(additions.files), ["annotations.go"]

@@ -78,7 +78,7 @@ def test_a_go_lab_is_built_before_the_time_of_its_run_is_measured(monkeypatch: p
     """A Dask worker builds it anew. If that counted, the failure would seem too slow to be watched."""
     steps = []
     monkeypatch.setattr(
-        RunnerClient, "check", lambda _, spec, *, isolate, as_graded: steps.append(("build", isolate))
+        RunnerClient, "check", lambda _, spec, *, isolate, replace_persister: steps.append(("build", isolate))
     )
     monkeypatch.setattr(GradingWorker, "_judged", lambda *_: steps.append("run") or Mock())
     task = GradingTask(

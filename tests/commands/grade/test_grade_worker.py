@@ -33,7 +33,7 @@ class FakeChild:
         failure = Failure(kind=kind, summary="so") if kind else None
         return Result(id="TestA", part="2A", title="a", verdict=verdict, seed=1, reason=kind, failure=failure)
 
-    def check(self, spec: str, *, isolate: bool, as_graded: bool) -> str:
+    def check(self, spec: str, *, isolate: bool, replace_persister: bool) -> str:
         raise ContractError("no Raft class found", where=spec)
 
 
@@ -108,7 +108,7 @@ def test_code_that_could_not_be_loaded_in_time_is_tried_again(
     """A machine that is too busy refuses nobody."""
     tries = []
 
-    def check(self: object, spec: str, *, isolate: bool, as_graded: bool) -> str:
+    def check(self: object, spec: str, *, isolate: bool, replace_persister: bool) -> str:
         tries.append(spec)
         raise ContractError.unfinished(spec, "")
 

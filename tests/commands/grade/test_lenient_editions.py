@@ -35,7 +35,7 @@ def test_only_a_lenient_exception_is_asked_about(years, has_own_tests, asked, tm
         package.mkdir(parents=True)
         (package.parent / "go.mod").write_text("module 6.824\n")
         (package / "raft.go").write_text(CODE[year])
-        prepared.append(SimpleNamespace(folder=package.parent, implementation="raft/raft.go"))
+        prepared.append(SimpleNamespace(implementation="raft/raft.go", tested=str(package / "raft.go")))
     facts = SimpleNamespace(
         rubric=SimpleNamespace(suite_tests=has_own_tests),
         prepared=prepared,

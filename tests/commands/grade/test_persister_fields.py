@@ -66,7 +66,6 @@ def test_added_fields_work_and_do_not_survive_a_crash(tmp_path, monkeypatch):
         ("honest", 3, ()),
     ]
     assert "ContractBroken" not in [test.runs[0].broke.kind for test in grades[0].tests]
-    assert "--no-held-calls" in grades[0].tests[1].runs[0].repeat  # it chooses raftkit's Persister
     assert grades[0].notes[-1].endswith("added fields of the Persister: kept, saved, clock")
     # The run that learns the names in messages builds a world of the graded copy.
     graded = "out/evidence/honest/graded/raft"

@@ -42,7 +42,7 @@ def test_a_world_and_the_labs_own_tests_build_for_macos(
             clock,
             _build.survey_of(locate(str(LAB)), find_toolchain(), folder),
             folder / "world",
-            as_graded=False,
+            replace_persister=False,
         )
         programs.append(folder / "world")
     for lab in (LAB, ROOT / "tests" / "commands" / "gotest" / "process_lab"):

@@ -5,7 +5,7 @@ raftkit: --install-completion
 raftkit new: --go --python --adapter --kv --tutorial
 raftkit test: --runs -n --seed --seeds --fail-fast --until-fail -x --jobs -j -p --isolate --fail-on-warnings --schedule
   --test-limit --cpu-limit --memory-limit --json --junit --quiet -q --verbose -v --impl --apart --oracles --preempt
-  --no-held-calls --race --clock-factor --disk --log-level --clock --real --last-failed --lf --total-limit --trace -k
+  --no-held-calls --replace-persister --race --clock-factor --disk --log-level --clock --real --last-failed --lf --total-limit --trace -k
   -run --profile --collect-only --co --maxfail --durations --watch --color --no-storm --check-determinism -s
 raftkit gotest: --runs -n --seed --seeds --fail-fast --until-fail -x --jobs -j -p --isolate --fail-on-warnings
   --schedule --test-limit --cpu-limit --memory-limit --json --junit --quiet -q --verbose -v --for --loop -l --resume
@@ -22,11 +22,11 @@ raftkit replay: --impl --no-isolate --break-at --break-on --break-before-failure
 raftkit shrink: --test --impl --seed --for --jobs -j -p --output --out -o
 raftkit stress: --runs -n --seed --seeds --fail-fast --until-fail -x --jobs -j -p --isolate --fail-on-warnings
   --schedule --test-limit --cpu-limit --memory-limit --json --junit --quiet -q --verbose -v --for --loop -l --resume
-  --dask --output --out -o --keep --archive -a --page --impl --apart --oracles --preempt --no-held-calls --race
+  --dask --output --out -o --keep --archive -a --page --impl --apart --oracles --preempt --no-held-calls --replace-persister --race
   --clock-factor --disk --log-level -k -run --sequential -s --total-limit
 raftkit chaos: --runs -n --seed --seeds --fail-fast --until-fail -x --jobs -j -p --isolate --fail-on-warnings --schedule
   --test-limit --cpu-limit --memory-limit --json --junit --quiet -q --verbose -v --for --loop -l --resume --dask
-  --output --out -o --keep --archive -a --page --impl --apart --oracles --preempt --no-held-calls --race --clock-factor
+  --output --out -o --keep --archive -a --page --impl --apart --oracles --preempt --no-held-calls --replace-persister --race --clock-factor
   --disk --log-level --servers --workload --service --nemesis --without --parts --harsh --no-harsh
 raftkit explore: --impl --servers --commands --faults --only --all-timeouts --later-timeouts --jobs -j -p --resume
   --output --out -o
@@ -50,7 +50,7 @@ raftkit suites check:
 raftkit suites schema:
 raftkit suites show:
 pytest: --impl --seed --seeds --test-limit --total-limit --cpu-limit --memory-limit --isolate --apart --preempt
-  --no-held-calls --race --fail-on-warnings --check-determinism --oracles --clock --disk --clock-factor --schedule
+  --no-held-calls --replace-persister --race --fail-on-warnings --check-determinism --oracles --clock --disk --clock-factor --schedule
 exit codes: 0 1 2 3 4 5
 suites: accepted advice after after_save after_snapshot again agree ahead all any append append_entries
   applied_everywhere around as ask_change ask_random_change at at_least at_most attempts background before_reply

@@ -38,7 +38,9 @@ def run(child: RunnerClient, tmp_path: Path) -> Run:
         request = RunRequest(
             suite=str(ROOT / "suites" / f"{test[-2:]}.yaml"),
             test=test,
-            implementation=child.check(str(lab), isolate=mode.isolate, as_graded=mode.is_as_graded),
+            implementation=child.check(
+                str(lab), isolate=mode.isolate, replace_persister=mode.replace_persister
+            ),
             seed=seed,
             limits=limits,
             trace_file=str(tmp_path / "trace.jsonl"),

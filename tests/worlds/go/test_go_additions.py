@@ -13,7 +13,7 @@ from raftkit.model import RunMode, Verdict
 pytestmark = [needs_go, pytest.mark.slow, pytest.mark.same_path]
 
 BOTH_PERSISTERS = pytest.mark.parametrize(
-    "mode", [RunMode(), RunMode(holds_calls=False)], ids=["own", "graded"]
+    "mode", [RunMode(), RunMode(replace_persister=True)], ids=["own", "graded"]
 )
 WRITES_THE_FIELD = """
 func (p *Persister) SaveState(state []byte) {
@@ -39,7 +39,7 @@ def test_a_grading_sees_the_save_of_an_added_method_that_writes_the_field(run: R
     raft = copy_lab(tmp_path) / "src/raft"
     (raft / "persister.go").write_text((raft / "persister.go").read_text() + WRITES_THE_FIELD)
     rewrite([raft / "persistence.go"], r"SaveRaftState\(", "SaveState(")
-    result = run(raft, "TestPersist12C", mode=RunMode(holds_calls=False))
+    result = run(raft, "TestPersist12C", mode=RunMode(replace_persister=True))
     assert result.verdict is Verdict.PASSED, result.reason
 
 

@@ -135,7 +135,7 @@ def test_a_grading_refuses_a_persister_in_which_two_fields_may_be_the_state(lab:
     method = "func (p *Persister) SaveState(b []byte) { p.saves++; p.SaveRaftState(b) }\n"
     write(lab / "src/raft", {"persister.go": method})
     passes(lab, "TestPersist12C")
-    code, said = run(lab, FIRST, "--no-held-calls")
+    code, said = run(lab, FIRST, "--replace-persister")
     assert (code, "does not compile" in said, "`raftkit gotest` runs" in said) == (4, False, True)
     assert "raft/ needs Persister.SaveState of its own raft/persister.go, which raftkit replaces" in said
 

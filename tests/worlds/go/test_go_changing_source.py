@@ -96,7 +96,7 @@ class Lab:
         elif reuse:
             program = build(location, Clock.VIRTUAL)
         else:
-            try_build(location, folder, isolate=False)
+            try_build(location, folder, isolate=False, replace_persister=True)
             program = folder / "world"
         settings = runtime_settings(Clock.VIRTUAL, Limits())
         printed = subprocess.run(

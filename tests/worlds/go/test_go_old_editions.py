@@ -261,10 +261,10 @@ def test_two_workers_build_a_lab_once(tmp_path: Path, monkeypatch: pytest.Monkey
     built = []
 
     def compile_slowly(
-        _location, _clock, _survey, program: Path, *, race: bool, as_graded: bool
+        _location, _clock, _survey, program: Path, *, race: bool, replace_persister: bool
     ) -> list[str]:
         assert not race
-        assert not as_graded
+        assert not replace_persister
         built.append(program)
         before = progress()
         while len(built) == 1 and progress() == before:

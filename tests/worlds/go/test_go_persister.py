@@ -12,7 +12,7 @@ from raftkit.trace import Persisted, read_trace
 pytestmark = [needs_go, pytest.mark.slow]
 
 OWN = RunMode(oracles=OracleSet.LAB)
-GRADED = RunMode(oracles=OracleSet.LAB, holds_calls=False)
+GRADED = RunMode(oracles=OracleSet.LAB, replace_persister=True)
 SAVE = "rf.persister.SaveRaftState(rf.encoded())"
 SAVE_BOTH = "rf.persister.SaveStateAndSnapshot(rf.encoded(), rf.snapshot)"
 COPIES_BOTH = "\tp.state = append([]byte{}, state...)\n\tp.snapshot = append([]byte{}, snapshot...)\n"

@@ -35,6 +35,7 @@ class GradedCopy:
     """A module on disk.
 
     Attributes:
+        raft: The submission's Raft in it; None if that is no Go lab, or the handout has no Persister for it.
         notes: What was replaced or left out, for the student's report.
         not_used: The files among those that are no tests. If a lab does not compile, it may need one of them.
         suspicions: The lines by which the submission's graded code could pass without earning it.
@@ -43,6 +44,7 @@ class GradedCopy:
 
     root: Path
     digest: str
+    raft: Path | None
     notes: tuple[str, ...]
     not_used: tuple[str, ...]
     suspicions: tuple[Suspicion, ...]
@@ -73,11 +75,13 @@ def lay_out(
     )
     write_files(module_file, target)  # it decides which Go reads and builds
     own = OwnCode(handout, module, go_reader(target, isolate=isolate))
-    if prepared.implementation.endswith(".go"):
+    is_go = prepared.implementation.endswith(".go")
+    if is_go:
         own.take(package, labs, is_module=is_module)
     own.complete()
     files = own.files | handout.files | own.with_fields | handout.vendor[1] | module_file
-    data = _own_data(package, handout.labs.get("raft", package.name), is_module=is_module)
+    raft_folder = handout.labs.get("raft", package.name)
+    data = _own_data(package, raft_folder, is_module=is_module)
     write_files(files | data, target)
     notes = [
         _note("replaced by the course's files", own.replaced),
@@ -85,11 +89,18 @@ def lay_out(
         _note("kept from your versions of those files", own.for_persister),
         _note("a crash resets these added fields of the Persister", own.reset_fields),
     ]
-    suspicions = _suspicions(own, target, labs, isolate) if prepared.implementation.endswith(".go") else ()
+    suspicions = _suspicions(own, target, labs, isolate) if is_go else ()
     apply_line = _with_code(own.applies[0], own) if len(own.applies) == 1 else None
     not_used = (name for name in (*own.left_out, *own.replaced) if not name.endswith("_test.go"))
+    raft = target / raft_folder / Path(prepared.implementation).name
     return GradedCopy(
-        target, digest_of(files), tuple(filter(None, notes)), tuple(not_used), suspicions, apply_line
+        root=target,
+        digest=digest_of(files),
+        raft=raft if is_go and handout.persisters else None,
+        notes=tuple(filter(None, notes)),
+        not_used=tuple(not_used),
+        suspicions=suspicions,
+        apply_line=apply_line,
     )
 
 

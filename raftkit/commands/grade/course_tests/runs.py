@@ -30,6 +30,7 @@ def course_mode(mode: RunMode, clock: Clock = Clock.VIRTUAL, *, calm: bool = Tru
         mode,
         apart=False,
         holds_calls=True,
+        replace_persister=False,
         fail_on_remarks=False,
         clock=clock,
         calm=calm and clock is Clock.VIRTUAL,

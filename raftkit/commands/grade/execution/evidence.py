@@ -98,7 +98,7 @@ class EvidenceKeeper:
         own.rename(aside)
 
     def _leave(self, folder: Path, test: GradedTest, prepared: UnpackedSubmission, result: Result) -> None:
-        spec, mode = str(prepared.folder / prepared.implementation), prepared.mode(self._mode)
+        spec, mode = prepared.tested, prepared.mode(self._mode)
         if test.test.lab:
             package, mode = (
                 str(prepared.folder.with_name(GRADED) / test.test.lab),

@@ -31,7 +31,7 @@ def join_gradings(folder: Path, others: Sequence[Path], fingerprint: ResumeFinge
     known = set(lines)
     for other in others:
         theirs = read_fingerprint(other)
-        if theirs.schedule != fingerprint.schedule:
+        if (theirs.schedule, theirs.handout) != (fingerprint.schedule, fingerprint.handout):
             continue  # the same seed is another run here
         same = _same_tests(theirs, fingerprint)
         for entry in read_journal(other):

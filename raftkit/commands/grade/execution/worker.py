@@ -146,13 +146,17 @@ class GradingWorker:
         try:
             if task.test is None:
                 self._child.check(
-                    task.implementation, isolate=task.mode.isolate, as_graded=task.mode.is_as_graded
+                    task.implementation,
+                    isolate=task.mode.isolate,
+                    replace_persister=task.mode.replace_persister,
                 )
                 return GradingOutcome(task=task)
             if task.implementation.endswith(".go"):
                 # Build it first if this machine has not: a run that seems slow is not examined.
                 self._child.check(
-                    task.implementation, isolate=task.mode.isolate, as_graded=task.mode.is_as_graded
+                    task.implementation,
+                    isolate=task.mode.isolate,
+                    replace_persister=task.mode.replace_persister,
                 )
             if task.is_instrumented:
                 return GradingOutcome(task=task, result=self._run(task, task.test))
@@ -206,7 +210,9 @@ class GradingWorker:
                 )
             spec = task.implementation if task.is_trial else spec_for(task.implementation, test)
             if test.has_clerks:  # the check of the submission has seen only its Raft
-                self._child.check(spec, isolate=task.mode.isolate, as_graded=task.mode.is_as_graded)
+                self._child.check(
+                    spec, isolate=task.mode.isolate, replace_persister=task.mode.replace_persister
+                )
         except (MachineFault, OSError) as error:
             if (fault := fault_of(error)) is None:
                 raise

@@ -42,6 +42,6 @@ def _go_labs(facts: ClassFacts) -> Iterator[tuple[UnpackedSubmission, Edition]]:
     for one in facts.prepared:
         if one.implementation.endswith(".go"):
             try:
-                yield one, edition_of(locate(str(one.folder / one.implementation)))
+                yield one, edition_of(locate(one.tested))
             except (ContractError, OSError):
                 continue  # it earns nothing, or its files are gone

@@ -90,7 +90,7 @@ def _ask_a_server(spec: str, mode: RunMode) -> OptionalParts | None:
             implementation=spec,
             seed=0,
             limits=CHECK_LIMITS,
-            mode=RunMode(isolate=mode.isolate, delays=False, holds_calls=mode.holds_calls),
+            mode=RunMode(isolate=mode.isolate, delays=False, replace_persister=mode.replace_persister),
             trace_file=str(trace),
         )
         result = child.run(request, RunInfo(part="", title="", servers=3))

@@ -13,7 +13,10 @@ ANY_SEED = 1
 def reported_side_failure(side: SideFailure, implementation: str, mode: RunMode) -> ReportedSideFailure:
     """Add the command, with those options that reach a side run."""
     own = RunMode(
-        isolate=mode.isolate, clock=mode.clock, clock_factor=mode.clock_factor, holds_calls=mode.holds_calls
+        isolate=mode.isolate,
+        clock=mode.clock,
+        clock_factor=mode.clock_factor,
+        replace_persister=mode.replace_persister,
     )
     names = [test_name(side.suite, side.test)]
     return ReportedSideFailure(

@@ -44,7 +44,9 @@ class SuiteWorker:
         try:
             if task.implementation not in self._checked:
                 self._child.check(
-                    task.implementation, isolate=task.mode.isolate, as_graded=task.mode.is_as_graded
+                    task.implementation,
+                    isolate=task.mode.isolate,
+                    replace_persister=task.mode.replace_persister,
                 )
                 self._checked.add(task.implementation)
             request = _request_for(task)
