@@ -106,3 +106,8 @@ def test_a_save_that_returns_early_is_shown_where_it_does(tmp_path):
     save = "rf.persister.SaveRaftState(rf.encoded())"
     lab = go_lab(tmp_path, (save, f"if rf.log.last() > 0 {{\nreturn\n}}\n{save}"))
     assert watch(lab, "2C::TestPersist12C", tmp_path).blamed().code.function == "persist"
+
+
+def test_a_method_of_the_labs_persister_is_not_called_empty(tmp_path):
+    lab = go_lab(tmp_path, ("if len(data) == 0 {", "if len(data) >= 0 {"))
+    assert watch(lab, "2C::TestPersist12C", tmp_path).blamed().code.function == "readPersist"
