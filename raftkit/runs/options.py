@@ -32,8 +32,8 @@ RUN_OPTIONS = {
     "--preempt": "Python only. Allow a thread switch after any line of code.",
     "--no-held-calls": "Some tests delay an RPC before its arguments are serialized, to catch code that "
     "changes the arguments meanwhile. This option turns those delays off, as grade always does.",
-    "--replace-persister": "Go only. Use raftkit's Persister instead of the lab's own, as grade does if the "
-    "rubric has no handout.",
+    "--replace-persister": "Go only. Use raftkit's Persister instead of the lab's own, as grade does if it "
+    "cannot use the handout's.",
     "--race": "Find data races between threads or goroutines. For Python, this also turns on --preempt.",
     "--fail-on-warnings": "Also fail if a passing run breaks a rule of Raft (a finding), or gets a warning about "
     "poor behaviour, such as too many heartbeats.",

@@ -109,22 +109,28 @@ def with_whole_function(code: Code) -> Code:
     return replace(code, excerpt=code.in_full)
 
 
-def _find_file(file: str, spec: str, shown: Callable[[str], str], root: Path) -> str:
+def find_file(file: str, spec: str, shown: Callable[[str], str] = str, root: Path = Path()) -> str:
+    """Look for a file in the folders above an implementation's spec. If it is not found, it keeps its name.
+
+    A relative spec gives a path relative to ``root``.
+    """
     paths = [folder / file for folder in Path(spec).parents]
     return next((shown(str(each)) for each in paths if os.path.isfile(root / each)), file)
 
 
 def path_from_here(file: str, spec: str) -> str:
     """Return a path of an implementation's file that opens from the current folder."""
-    return relative_path(_find_file(file, spec, str, Path()))
+    return relative_path(find_file(file, spec))
 
 
-def with_paths(code: Code, spec: str, shown: Callable[[str], str] = str, root: Path = Path()) -> Code:
-    """Return the code with the paths of its files, which are looked for in the folders above an implementation's spec.
+def with_paths(code: Code, spec: str, shown: Callable[[str], str] = str) -> Code:
+    """Return the code with the paths that ``find_file`` gives its files."""
+    return with_files(code, partial(find_file, spec=spec, shown=shown))
 
-    A relative spec gives paths relative to ``root``. A file that is not found keeps its name.
-    """
-    path = cache(partial(_find_file, spec=spec, shown=shown, root=root))
+
+def with_files(code: Code, rename: Callable[[str], str]) -> Code:
+    """Return the code with another name for each of its files."""
+    path = cache(rename)
 
     def moved(lines: tuple[SourceLine, ...]) -> tuple[SourceLine, ...]:
         return tuple(replace(line, file=path(line.file)) for line in lines[:MOST_FULL_LINES])

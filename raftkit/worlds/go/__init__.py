@@ -37,6 +37,7 @@ from raftkit.worlds.go._lab_files import (
     save_lab_files,
     without_secrets,
 )
+from raftkit.worlds.go._lab_layout import read_shape
 from raftkit.worlds.go._log_code import log_code_file
 from raftkit.worlds.go._modules import godebug_lines, modules_at_hand, requirements
 from raftkit.worlds.go._patched_stdlib import (
@@ -128,6 +129,7 @@ __all__ = [
     "put_slow_places",
     "put_taps",
     "read_lab_files",
+    "read_shape",
     "recorder_flags",
     "recording_module",
     "refusal",

@@ -11,7 +11,7 @@ from raftkit.commands.grade.gradescope_autograder import grade_one
 from raftkit.commands.grade.grading import TRUSTED
 from raftkit.commands.grade.output.pages import write_student_page
 from raftkit.commands.grade.rubric.reader import load_rubric
-from raftkit.model import Failure, FailureLocation
+from raftkit.model import Code, Failure, FailureLocation
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.suite import suites_dir
 
@@ -89,3 +89,20 @@ def test_a_grades_texts_are_such(tmp_path):
         assert "raft.py:4 in __init__" in text
         assert str(tmp_path) not in text
         assert str(suites_dir()) not in text
+
+
+@pytest.mark.parametrize(
+    ("graded", "submitted"),
+    [
+        ("raft/log.go", "log.go"),
+        ("raft/log.go", "lab/mine/log.go"),
+        ("raft1/log.go", "src/raft/log.go"),
+        ("raft/raftkit_added_persister.go", "src/raft/persister.go"),
+    ],
+)
+def test_a_file_of_the_graded_copy_gets_the_name_that_the_student_has_given_it(graded, submitted, tmp_path):
+    (tmp_path / submitted).parent.mkdir(parents=True, exist_ok=True)
+    (tmp_path / submitted).touch()
+    failure = Failure(kind="K", summary="s", code=Code(file=graded, line=1, function="f"))
+    spec = str(Path(submitted).with_name("raft.go"))
+    assert own_failure(failure, tmp_path, spec).code.file == submitted

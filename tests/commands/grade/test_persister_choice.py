@@ -7,6 +7,9 @@ import pytest
 
 from raftkit.cli.commands import run
 from raftkit.commands.grade import read_gradebook
+from raftkit.commands.grade.course_tests.graded_copy import lay_out
+from raftkit.commands.grade.rubric.reader import load_rubric
+from raftkit.commands.grade.submissions.submission import prepare, submission_at
 from raftkit.support.paths import impls_dir
 
 pytestmark = pytest.mark.slow
@@ -56,3 +59,32 @@ def test_without_a_handout_the_repeat_command_chooses_raftkits_persister():
     test = grade_of_own_part(f"parts: {{{OWN_PART}}}")
     assert test.points == 0
     assert "--replace-persister" in test.runs[0].repeat
+
+
+def graded_copy():
+    Path("rubric.yaml").write_text("seeds: 1\ntests_from: handout\nparts: {2A: 1}\n")
+    prepared = prepare(submission_at(Path("class/ada").resolve(), "ada"), Path("out/submission").resolve())
+    return lay_out(load_rubric(Path("rubric.yaml")).handout, ["raft"], prepared)
+
+
+def test_a_persister_from_a_package_that_the_handout_lacks_is_replaced_by_raftkits():
+    assert graded_copy().raft is not None
+    shutil.rmtree("class/ada")
+    shutil.copytree(impls_dir() / "go/2025", "class/ada")
+    assert graded_copy().raft is None
+
+
+def test_a_lab_that_embeds_a_file_keeps_it_in_raftkits_tests():
+    Path("class/ada/src/raft/more.go").write_text(
+        'package raft\nimport _ "embed"\n//go:embed n.txt\nvar n string\n'
+    )
+    copy = graded_copy()
+    assert copy.raft is None
+    assert copy.notes[-1].endswith("raft/more.go")
+
+
+def test_a_service_still_imports_its_raft_if_the_folder_had_another_name():
+    Path("class/ada/src/raft").rename("class/ada/src/mine")
+    Path("class/ada/src/store").mkdir()
+    Path("class/ada/src/store/store.go").write_text('package store\nimport _ "6.824/mine"\n')
+    assert '"6.824/raft"' in (graded_copy().root / "store/store.go").read_text()

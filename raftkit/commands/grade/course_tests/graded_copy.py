@@ -14,7 +14,7 @@ from raftkit.commands.grade.course_tests.own_code import OwnCode
 from raftkit.commands.grade.gradebook import Suspicion
 from raftkit.commands.grade.submissions.submission import MOST_NOTED, UnpackedSubmission
 from raftkit.commands.grade.submissions.unpack import PLACEHOLDER
-from raftkit.contract import go_module
+from raftkit.contract import go_module, locate
 from raftkit.course.go.course_files import with_imported
 from raftkit.course.go.reader import GoReader
 from raftkit.course.go.syntax import GoFile
@@ -22,7 +22,7 @@ from raftkit.course.go.text import imported_folders, source_files
 from raftkit.errors import ContractError
 from raftkit.runner.gotest.build import Package, daemons_of
 from raftkit.support.text import shorten
-from raftkit.worlds.go import SUBMITTED, go_line, go_reader, is_lab_data, requirements
+from raftkit.worlds.go import SUBMITTED, go_line, go_reader, is_lab_data, read_shape, requirements
 
 GRADED = "graded"
 NO_GO_LAB = "the course's tests need a Go lab, and the submission is not one"
@@ -35,7 +35,7 @@ class GradedCopy:
     """A module on disk.
 
     Attributes:
-        raft: The submission's Raft in it; None if that is no Go lab, or the handout has no Persister for it.
+        raft: The submission's Raft in it, for raftkit's tests; None if these must run it as it was handed in.
         notes: What was replaced or left out, for the student's report.
         not_used: The files among those that are no tests. If a lab does not compile, it may need one of them.
         suspicions: The lines by which the submission's graded code could pass without earning it.
@@ -74,7 +74,7 @@ def lay_out(
         handout.module_file(go_line(root), requirements(root)) if is_module else handout.module_file()
     )
     write_files(module_file, target)  # it decides which Go reads and builds
-    own = OwnCode(handout, module, go_reader(target, isolate=isolate))
+    own = OwnCode(handout, module, package.name, go_reader(target, isolate=isolate))
     is_go = prepared.implementation.endswith(".go")
     if is_go:
         own.take(package, labs, is_module=is_module)
@@ -88,20 +88,32 @@ def lay_out(
         _note("not used in the course's tests", own.left_out),
         _note("kept from your versions of those files", own.for_persister),
         _note("a crash resets these added fields of the Persister", own.reset_fields),
+        _note("go:embed has no effect in the course's tests", own.embedding),
     ]
     suspicions = _suspicions(own, target, labs, isolate) if is_go else ()
     apply_line = _with_code(own.applies[0], own) if len(own.applies) == 1 else None
     not_used = (name for name in (*own.left_out, *own.replaced) if not name.endswith("_test.go"))
     raft = target / raft_folder / Path(prepared.implementation).name
+    fits_handout = is_go and not own.embedding and _takes_handouts_persister(raft, own)
     return GradedCopy(
         root=target,
         digest=digest_of(files),
-        raft=raft if is_go and handout.persisters else None,
+        raft=raft if fits_handout else None,
         notes=tuple(filter(None, notes)),
         not_used=tuple(not_used),
         suspicions=suspicions,
         apply_line=apply_line,
     )
+
+
+def _takes_handouts_persister(raft: Path, own: OwnCode) -> bool:
+    """A lab of another edition may take its Persister from a package that the handout does not replace."""
+    module = own.handout.module
+    try:
+        layout = read_shape(locate(str(raft)), own.reader.package(raft.parent), module)
+    except ContractError:
+        return False  # its build says what is wrong
+    return any(layout.persister == f"{module}/{file.path.parent}" for file in own.handout.persisters)
 
 
 def _own_data(package: Path, raft: str, *, is_module: bool) -> dict[str, bytes]:

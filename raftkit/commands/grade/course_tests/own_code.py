@@ -34,18 +34,21 @@ class OwnCode:
 
     Attributes:
         module: What the submission calls its module.
+        raft_folder: What it calls the folder of its Raft.
         texts: Its files as it has handed them in.
         files: Its own, and those of the course's that it lacks.
         with_fields: The teacher's files to whose structs it has added fields.
         replaced: Its changed copies of the teacher's files.
         for_persister: The names of its additions to the Persister that are kept.
         reset_fields: Those among them that are fields.
+        embedding: Its files whose ``go:embed`` has no effect.
         reaches: What could reach into the tester.
         applies: Where its Raft makes an ``ApplyMsg`` for a command.
     """
 
     handout: Handout
     module: str
+    raft_folder: str
     reader: GoReader
     texts: dict[Path, str] = field(default_factory=dict)
     files: dict[str, bytes] = field(default_factory=dict)
@@ -54,6 +57,7 @@ class OwnCode:
     left_out: list[str] = field(default_factory=list)
     for_persister: list[str] = field(default_factory=list)
     reset_fields: list[str] = field(default_factory=list)
+    embedding: list[str] = field(default_factory=list)
     reaches: list[Suspicion] = field(default_factory=list)
     applies: list[Suspicion] = field(default_factory=list)
 
@@ -126,6 +130,8 @@ class OwnCode:
         else:
             # It embeds no file: the tests lie beside it.
             self.files[name] = file.with_imports(self._in_handout).replace("go:embed", "go-embed").encode()
+            if any(each.value.startswith("//go:embed") for each in file.comments):
+                self.embedding.append(name)
             self._note_reaches(name, file)
             if folder == self.handout.labs.get("raft"):
                 self._note_applies(name, file)
@@ -184,6 +190,8 @@ class OwnCode:
         ]
 
     def _in_handout(self, path: str) -> str:
+        if path == f"{self.module}/{self.raft_folder}":
+            return f"{self.handout.module}/{self.handout.labs.get('raft', self.raft_folder)}"
         return (
             self.handout.module + path.removeprefix(self.module)
             if path.startswith(f"{self.module}/")

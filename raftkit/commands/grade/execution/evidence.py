@@ -1,23 +1,27 @@
 """Of each test that fails, one failure is kept with its trace: of the seed that the rubric names first."""
 
+import os
 import re
 import shlex
 import sys
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from pathlib import Path, PurePath
 from typing import Any
 
 import msgspec
 
 from raftkit.commands.grade.course_tests.graded_copy import GRADED
+from raftkit.commands.grade.course_tests.inspection import ADDED
 from raftkit.commands.grade.course_tests.runs import GradedFailure, course_mode
 from raftkit.commands.grade.rubric import GradedTest
 from raftkit.commands.grade.submissions.layers import spec_for
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
+from raftkit.course.editions import shared_name
 from raftkit.errors import ContractError, NoSuchRun
 from raftkit.model import SECOND, Clock, Failure, Limits, NotJudged, Result, RunMode, Verdict
-from raftkit.report.failure.source_listing import with_paths
+from raftkit.report.failure.source_listing import find_file, with_files
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.gotest.tracing.tracer import saved_outline
 from raftkit.runner.repeating.recipe import Recipe, load_failure, recipe
@@ -189,19 +193,20 @@ def own_paths(text: str, folder: Path) -> str:
 
 def own_failure(failure: Failure, folder: Path, spec: str) -> Failure:
     """Return the failure with such paths; of the suite its file's name is left. ``spec`` is relative to the folder."""
+    own_file = partial(_own_file, folder=folder, spec=spec)
     where = failure.where and replace(failure.where, suite=PurePath(failure.where.suite).name)
     if exception := failure.any_evidence.exception:
         exception = replace(exception, message=own_paths(exception.message, folder))
     told = failure.explanation
     told = told and told.with_findings(
-        replace(step, code=with_paths(step.code, spec, root=folder)) for step in told.findings
+        replace(step, code=with_files(step.code, own_file)) for step in told.findings
     )
     return replace(
         failure,
         explanation=told and replace(told, own_advice=own_paths(told.own_advice, folder)),
         evidence=failure.evidence and replace(failure.evidence, exception=exception),
         where=where,
-        code=failure.code and with_paths(failure.code, spec, root=folder),
+        code=failure.code and with_files(failure.code, own_file),
         summary=own_paths(failure.summary, folder),
         variant=own_paths(failure.variant, folder),
         expected=own_paths(failure.expected, folder),
@@ -210,6 +215,16 @@ def own_failure(failure: Failure, folder: Path, spec: str) -> Failure:
         details=own_paths(failure.details, folder),
         last_output=tuple(own_paths(line, folder) for line in failure.last_output),
     )
+
+
+def _own_file(file: str, folder: Path, spec: str) -> str:
+    """Return the path of a file in a submission. The graded copy has other names for some files."""
+    file = file.replace(f"/{ADDED}", "/")
+    package, _, rest = file.partition("/")
+    beside_raft = PurePath(spec).parent / rest
+    if shared_name(package) == "raft" and os.path.isfile(folder / beside_raft):
+        return str(beside_raft)
+    return find_file(file, spec, root=folder)
 
 
 def localize_signature(broke: FailureSignature, folder: Path) -> FailureSignature:
