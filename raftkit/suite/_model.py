@@ -49,6 +49,7 @@ class Test:
         deviations: How many choices of each scheduler are the seed's, before it is first in, first out; None for all.
         timeouts: The order in which the servers time out; None when chance decides.
         delays: False if it runs without delays, as :class:`raftkit.model.RunMode` describes that.
+        starts_late: Whether goroutines may still begin a little late then, as under ``go test``. No suite sets this.
         schedule: The simulator version with which its seeds were found, if it names one. It changes no run.
         slow_places: Whether the seed may make places in the code slow, until ``heal``.
         must_happen: Facts without which a pass proves nothing.
@@ -83,6 +84,7 @@ class Test:
     deviations: int | None = None
     timeouts: TimeoutOrder | None = None
     delays: bool = True
+    starts_late: bool = False
     schedule: int | None = None
     slow_places: bool = False
     background: tuple[BackgroundFault, ...] = ()

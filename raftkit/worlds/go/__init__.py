@@ -47,7 +47,7 @@ from raftkit.worlds.go._patched_stdlib import (
 )
 from raftkit.worlds.go._plain_go_test import go_test_remarks
 from raftkit.worlds.go._probes import ProbeSite, put_probes
-from raftkit.worlds.go._process import GoProcess, limits_for, runtime_settings
+from raftkit.worlds.go._process import Delays, GoProcess, limits_for, runtime_settings
 from raftkit.worlds.go._reader import built_edition, go_reader
 from raftkit.worlds.go._recorded_process import RecordedGoProcess, forget_recorded_processes
 from raftkit.worlds.go._refusals import refusal
@@ -79,6 +79,7 @@ __all__ = [
     "SOURCE_NAMES",
     "SUBMITTED",
     "BuildInputs",
+    "Delays",
     "FileRole",
     "GoProcess",
     "GoSource",

@@ -16,7 +16,7 @@ from raftkit.model import Clock, Limits, Verdict
 from raftkit.worlds.go import _crash_dump
 from raftkit.worlds.go._crash_dump import CrashDump, read_dump
 from raftkit.worlds.go._lab_files import LabFile, make_working_folder
-from raftkit.worlds.go._process import DUMP_SECONDS, pause_arguments, read_records, runtime_settings
+from raftkit.worlds.go._process import DUMP_SECONDS, Delays, pause_arguments, read_records, runtime_settings
 from raftkit.worlds.sandbox import (
     ADDRESS_FACTOR,
     FOLDER_BYTES,
@@ -54,7 +54,7 @@ class IsolatedGoProcess(LockedProcess, SupervisedChild):
         limits: Limits,
         make_watchdog: MakeWatchdog,
         *,
-        delays: bool,
+        delays: Delays,
         is_instrumented: bool,
         hidden: tuple[str, ...],
         processes: int = 1,

@@ -56,7 +56,25 @@ func (rf *Raft) ask(peer int, args RequestVoteArgs, reply *RequestVoteReply) boo
 
 var hasHung bool
 
+// wantPrompt panics if one of many goroutines takes longer than the limit to begin and to take the lock.
+func (rf *Raft) wantPrompt(limit time.Duration) {
+	for i := 0; i < 100; i++ {
+		began, done := time.Now(), make(chan bool, 1)
+		go func() {
+			rf.mu.Lock()
+			rf.mu.Unlock()
+			done <- time.Since(began) > limit
+		}()
+		if <-done {
+			panic("late")
+		}
+	}
+}
+
 func (rf *Raft) made(applyCh chan ApplyMsg) {
+	if limit, err := time.ParseDuration(string(habit)); err == nil {
+		go rf.wantPrompt(limit)
+	}
 	if has("Make sends") {
 		applyCh <- ApplyMsg{}
 	}
@@ -220,12 +238,20 @@ def test_the_courses_network_delays_nothing_while_it_is_reliable(lab_with, run, 
     assert delays(AS_COURSE) == 0
 
 
-def test_the_courses_tester_delays_no_goroutine(lab_with, run, tmp_path):
-    def has_delays(mode):
-        run(lab_with(2022, ""), "TestBasicAgree2B", mode=mode)
-        return next(iter(read_trace(tmp_path / "trace.jsonl"))).delays
-
-    assert (has_delays(USUAL_MODE), has_delays(AS_COURSE)) == (True, False)
+@pytest.mark.parametrize(
+    ("mode", "limit", "is_late"),
+    [
+        (USUAL_MODE, "1.1ms", True),
+        (AS_COURSE, "1.1ms", False),
+        (AS_COURSE, "0.1ms", True),
+        (replace(AS_COURSE, delays=False), "0.1ms", False),
+    ],
+)
+def test_as_under_the_courses_tester_a_goroutine_only_begins_a_little_late(
+    mode, limit, is_late, lab_with, run
+):
+    result = run(lab_with(2022, limit), "TestBasicAgree2B", mode=mode)
+    assert (result.failure and result.failure.kind) == ("Panic" if is_late else None)
 
 
 def test_a_restarted_server_may_skip_only_what_it_had_applied(lab_with, run):

@@ -20,7 +20,15 @@ from raftkit.contract import Location, locate
 from raftkit.errors import ContractError, RunFailed
 from raftkit.model import USUAL_MODE, Clock, Verdict
 from raftkit.runner.child.watchdog import Watchdog
-from raftkit.worlds.go import GoWorld, IsolatedGoProcess, _build, _isolated_build, build, build_instrumented
+from raftkit.worlds.go import (
+    Delays,
+    GoWorld,
+    IsolatedGoProcess,
+    _build,
+    _isolated_build,
+    build,
+    build_instrumented,
+)
 from raftkit.worlds.messages import CreateServer, LogLine
 from raftkit.worlds.sandbox import FOLDER_BYTES, FOLDER_FILES, Level, isolation_here
 from raftkit.worlds.sandbox._chroot import ROOTS
@@ -66,7 +74,7 @@ class Course:
             Clock.VIRTUAL,
             LIMITS,
             watch,
-            delays=False,
+            delays=Delays.NONE,
             is_instrumented=False,
             hidden=(),
         )
