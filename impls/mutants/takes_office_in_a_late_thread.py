@@ -3,7 +3,7 @@
 Written by somebody who keeps handlers of replies short. The term may be over, or have another leader, when the thread gets the lock.
 """
 # breaks: safety | Raft §5.2: a leader is elected in its own term
-# caught: lab - | oracles - | storm - | chaos 12 TestBadDisksChaos
+# caught: lab - | oracles - | storm - | chaos 6 TestOldAcknowledgementChaos
 
 import threading
 
