@@ -15,7 +15,7 @@ from raftkit.errors import RunFailed
 from raftkit.model import Clock, Limits, Verdict
 from raftkit.worlds.go import _crash_dump
 from raftkit.worlds.go._crash_dump import CrashDump, read_dump
-from raftkit.worlds.go._lab_files import LabFile, make_working_folder
+from raftkit.worlds.go._lab_files import LabFile, is_graded, make_working_folder
 from raftkit.worlds.go._process import DUMP_SECONDS, Delays, pause_arguments, read_records, runtime_settings
 from raftkit.worlds.sandbox import (
     ADDRESS_FACTOR,
@@ -74,7 +74,7 @@ class IsolatedGoProcess(LockedProcess, SupervisedChild):
         settings = runtime_settings(clock, limits, processes) | _time_zone() | {"TMPDIR": working}
         order = SpawnRequest(
             path=str(program.resolve()),
-            roots=[str(root)],
+            roots=[] if is_graded(root) else [str(root)],  # a student's code must not read the tests
             module="",
             class_name="",
             seed="",
