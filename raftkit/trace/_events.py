@@ -24,7 +24,7 @@ class TestBegan(Event, frozen=True, tag="test_began", omit_defaults=True):
     ``voters`` is the initial configuration. ``drawn`` lists the random settings of a test with ``draw``. ``groups`` has
     the name and size of each Raft group of a sharded lab, in server order. ``is_app`` means that an ``AppAdapter`` runs
     the servers, so raftkit itself reads their state and applies their entries. ``delays`` is false in a run
-    without delays."""
+    without delays, or in which goroutines only begin a little late."""
 
     __test__ = False
     schema_version: int

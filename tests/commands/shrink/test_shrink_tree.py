@@ -1,5 +1,6 @@
 """Suites as trees: written as ours are set, read back as they were, and cut."""
 
+from dataclasses import replace
 from itertools import islice
 from pathlib import Path
 from typing import get_args
@@ -13,7 +14,7 @@ from raftkit.commands.shrink.passes import CUTS, is_smaller
 from raftkit.commands.shrink.size import NETWORKS, SERVICES, duration_text, faults_of, servers_of, steps_of
 from raftkit.commands.shrink.suite_tree import Quoted, Tree, nodes, suite_text, the_test, tree_of
 from raftkit.runs.chaos import ChaosOptions, draw_suite
-from raftkit.suite import load_suite
+from raftkit.suite import load_suite, suites_dir
 from raftkit.suite._model import NetworkKind, ServiceKind
 from raftkit.suite.yaml_document import parse_document, read_bytes
 
@@ -75,6 +76,12 @@ def test_most_cuts_of_a_test_are_smaller_suites(suite: Path, test: str) -> None:
     worth = [is_smaller(candidate, start) for cut in CUTS.values() for candidate in islice(cut(start), 4)]
     assert sum(worth) > 5
     assert sum(worth) > len(worth) / 4
+
+
+@pytest.mark.parametrize("starts_late", [False, True])
+def test_a_test_with_late_starts_is_not_written_as_one_without_delays(starts_late: bool) -> None:
+    test = replace(load_suite(suites_dir() / "2A.yaml").tests[0], delays=False, starts_late=starts_late)
+    assert ("delays" in the_test(isolate_test(test))) is not starts_late
 
 
 def test_only_shared_steps_that_the_test_uses_are_kept(tmp_path: Path) -> None:
