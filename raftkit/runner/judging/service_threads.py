@@ -15,7 +15,7 @@ from raftkit.model.stack_text import StackFrame, go_function, stack_frames
 from raftkit.runner.judging.first_blame import layer_of
 from raftkit.support.paths import is_library_file
 from raftkit.worlds import StuckThread
-from raftkit.worlds.go import go_reader
+from raftkit.worlds.go import go_reader, without_teachers
 
 
 def service_threads(
@@ -33,9 +33,11 @@ def service_threads(
     files = {Path(line.file) for _, stack in stacks for line in stack}
     files |= {each for file in files if file.suffix == ".go" for each in package_files(file.parent)}
     quoted = sorted(file for file in files if _may_be_quoted(file, service))
-    reader = (
-        go_reader(service.code.roots[0], isolate=isolate) if service.code.language.is_package else WITHOUT_GO
-    )
+    reader = WITHOUT_GO
+    if service.code.language.is_package:
+        root = service.code.roots[0]
+        quoted = without_teachers(quoted, root)
+        reader = go_reader(root, isolate=isolate)
     return tuple(
         replace(
             place,

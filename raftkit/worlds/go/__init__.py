@@ -28,6 +28,7 @@ from raftkit.worlds.go._inspector import FileRole, inspect_module
 from raftkit.worlds.go._isolated_process import RESERVED_BYTES, IsolatedGoProcess
 from raftkit.worlds.go._lab_files import (
     DATA_LIMITS,
+    OWN_SOURCES,
     SUBMITTED,
     LabFile,
     data_beyond_limits,
@@ -36,6 +37,7 @@ from raftkit.worlds.go._lab_files import (
     read_lab_files,
     save_lab_files,
     without_secrets,
+    without_teachers,
 )
 from raftkit.worlds.go._lab_layout import read_shape
 from raftkit.worlds.go._log_code import log_code_file
@@ -74,6 +76,7 @@ __all__ = [
     "FIELDS_OF_ALL",
     "NOT_OPTIMIZED",
     "NO_SERVERS",
+    "OWN_SOURCES",
     "RECORDED_SERVERS",
     "RESERVED_BYTES",
     "SOURCE_NAMES",
@@ -152,4 +155,5 @@ __all__ = [
     "with_virtual_times",
     "without_fake_date",
     "without_secrets",
+    "without_teachers",
 ]

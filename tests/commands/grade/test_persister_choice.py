@@ -10,7 +10,10 @@ from raftkit.commands.grade import read_gradebook
 from raftkit.commands.grade.course_tests.graded_copy import lay_out
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.submission import prepare, submission_at
+from raftkit.contract import locate
+from raftkit.runner.judging.service_threads import service_threads
 from raftkit.support.paths import impls_dir
+from raftkit.worlds import StuckThread
 
 pytestmark = pytest.mark.slow
 
@@ -88,3 +91,18 @@ def test_a_service_still_imports_its_raft_if_the_folder_had_another_name():
     Path("class/ada/src/store").mkdir()
     Path("class/ada/src/store/store.go").write_text('package store\nimport _ "6.824/mine"\n')
     assert '"6.824/raft"' in (graded_copy().root / "store/store.go").read_text()
+
+
+def test_a_stuck_service_gets_its_own_lines_quoted_but_none_of_the_teachers():
+    """A program can name any file and line in its stacks."""
+    root = graded_copy().root
+    own, teachers = root / "raft/raft.go", root / "raft/elections_test.go"
+    stacks = [f"6.824/raft.wait()\n\t{file}:{first_function(file)}" for file in (own, teachers)]
+    threads = [StuckThread(server=0, name="", waits_for="chan receive", stack=stack) for stack in stacks]
+    service = locate(str(own), service=True).service
+    places = service_threads(threads, service, 3, isolate=False)
+    assert [(Path(each.file), bool(each.text)) for each in places] == [(own, True), (teachers, False)]
+
+
+def first_function(file):
+    return next(n for n, line in enumerate(file.read_text().split("\n"), 1) if line.startswith("func "))

@@ -1,5 +1,6 @@
 """The module that is graded: the teacher's tests and tester, with a submission's own code."""
 
+import os
 import shutil
 from collections.abc import Collection
 from contextlib import suppress
@@ -22,7 +23,15 @@ from raftkit.course.go.text import imported_folders, source_files
 from raftkit.errors import ContractError
 from raftkit.runner.gotest.build import Package, daemons_of
 from raftkit.support.text import shorten
-from raftkit.worlds.go import SUBMITTED, go_line, go_reader, is_lab_data, read_shape, requirements
+from raftkit.worlds.go import (
+    OWN_SOURCES,
+    SUBMITTED,
+    go_line,
+    go_reader,
+    is_lab_data,
+    read_shape,
+    requirements,
+)
 
 GRADED = "graded"
 NO_GO_LAB = "the course's tests need a Go lab, and the submission is not one"
@@ -82,6 +91,7 @@ def lay_out(
     files = own.files | handout.files | own.with_fields | handout.vendor[1] | module_file
     raft_folder = handout.labs.get("raft", package.name)
     data = _own_data(package, raft_folder, is_module=is_module)
+    data[OWN_SOURCES] = b"\0".join(map(os.fsencode, sorted(own.files.keys() - handout.files.keys())))
     write_files(files | data, target)
     notes = [
         _note("replaced by the course's files", own.replaced),
