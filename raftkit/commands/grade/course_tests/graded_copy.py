@@ -89,9 +89,10 @@ def lay_out(
         own.take(package, labs, is_module=is_module)
     own.complete()
     files = own.files | handout.files | own.with_fields | handout.vendor[1] | module_file
-    raft_folder = handout.labs.get("raft", package.name)
-    data = _own_data(package, raft_folder, is_module=is_module)
-    data[OWN_SOURCES] = b"\0".join(map(os.fsencode, sorted(own.files.keys() - handout.files.keys())))
+    graded_folder = handout.labs.get("raft", package.name)
+    data = _own_data(package, graded_folder, is_module=is_module)
+    own_sources = sorted(own.files.keys() - handout.files.keys())
+    data[OWN_SOURCES] = b"\0".join(map(os.fsencode, own_sources))
     write_files(files | data, target)
     notes = [
         _note("replaced by the course's files", own.replaced),
@@ -103,7 +104,8 @@ def lay_out(
     suspicions = _suspicions(own, target, labs, isolate) if is_go else ()
     apply_line = _with_code(own.applies[0], own) if len(own.applies) == 1 else None
     not_used = (name for name in (*own.left_out, *own.replaced) if not name.endswith("_test.go"))
-    raft = target / raft_folder / Path(prepared.implementation).name
+    raft = target / graded_folder / Path(prepared.implementation).name
+    # A lab that embeds files would lose them here, and so fail tests that it can pass in its own folder.
     fits_handout = is_go and not own.embedding and _takes_handouts_persister(raft, own)
     return GradedCopy(
         root=target,
