@@ -5,12 +5,13 @@ If its copy votes for S2 in term 3, that vote was not saved. Two last requests, 
 that the copy has understood the others.
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple, Protocol
 
 from raftkit.model.promise import Promise, PromiseKind
 from raftkit.trace import RpcSent
+from raftkit.trace.calls import other_flags
 from raftkit.trace.messages import field, key_of, normalize_name, number
 
 LATER = 1000
@@ -52,6 +53,7 @@ class _Ballot(NamedTuple):
 class _Answer(NamedTuple):
     term: int
     is_granted: bool
+    flags: object
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,12 +62,14 @@ class CopyTrial:
 
     Attributes:
         first_ballot: The run's first RequestVote. It has the names of the fields, and the end of an empty log.
+        names: The numbers by which candidates have named themselves. S0 may be 0, 1 or 8000.
         empty_index: The index at which an empty log ends in AppendEntries.
     """
 
     copies: Copies
     first_ballot: RpcSent
     servers: Sequence[int]
+    names: Mapping[int, int]
     empty_index: int = 0
 
     def testimony(self, promise: Promise, line: int) -> Testimony:
@@ -81,7 +85,11 @@ class CopyTrial:
 
     def _of_vote(self, promise: Promise, line: int, rivals: list[int]) -> Testimony:
         """Each rival asks, because a lost vote may come back as 0, which is a vote for S0."""
-        if self._candidate_key is None:
+        if type(self.first_ballot.args.get(self._candidate_key)) is not int:
+            return SILENCE  # only numbers can be changed, so each request would name the same candidate
+        if promise.candidate is not None:
+            rivals = [rival for rival in rivals if self._name(rival) != self._name(promise.candidate)]
+        if not rivals:
             return SILENCE
         ballots = [_Ballot(promise.term, rival, LONG_LOG, promise.term) for rival in rivals]
         answers = self._ask(promise, line, ballots)
@@ -135,9 +143,11 @@ class CopyTrial:
             term, is_granted = number(reply, "term"), field(reply, "granted")
             if term is None or type(is_granted) is not bool:
                 return []
-            answers.append(_Answer(term, is_granted))
+            answers.append(_Answer(term, is_granted, other_flags(reply, "vote_granted")))
         if len(answers) < len(ballots) or not answers[-1].is_granted:
             return []
+        if any(answer.is_granted and answer.flags != answers[-1].flags for answer in answers):
+            return []  # another flag may overrule the vote. Only the last answer is surely a yes
         # An adapter's message may only show these numbers, and hold the real ones in its bytes. Then no reply has a
         # term that was asked for. Some Rafts reply with the term that they had before the request.
         has_understood = answers[-1].term >= last_term
@@ -148,13 +158,19 @@ class CopyTrial:
         args = self.first_ballot.args
         return key_of(args, "candidate_id") or key_of(args, "id")
 
+    def _name(self, server: int) -> int:
+        """Return a server's number in requests. One that has never stood is taken to count as the first candidate."""
+        first = self.first_ballot.source
+        return self.names.get(server, server + self.names.get(first, first) - first)
+
     def _numbers(self, ballot: _Ballot, voter: int) -> Numbers:
         """Return all numbers of a request. Those that are not the paper's stay as they are in the first ballot."""
         args = self.first_ballot.args
-        addresses = {"from": ballot.candidate, "sender": ballot.candidate, "to": voter}
+        candidate = self._name(ballot.candidate)
+        addresses = {"from": candidate, "sender": candidate, "to": self._name(voter)}
         papers = {
             key_of(args, "term"): ballot.term,
-            self._candidate_key: ballot.candidate,
+            self._candidate_key: candidate,
             key_of(args, "last_log_index"): ballot.last_index,
             key_of(args, "last_log_term"): ballot.last_term,
         }

@@ -45,6 +45,7 @@ class TraceHistory:
 
     Attributes:
         size: How many servers there are.
+        reader: Has read all calls, and knows which conventions the run has confirmed.
         calls: In the order in which they were sent.
         replies: The handlings that have returned, in that order.
         terms: By server, each event that shows its term.
@@ -65,7 +66,7 @@ class TraceHistory:
         self._handlings: dict[int, Handling] = {}  # by the ``id`` of a delivery or a reply
         self._highest_term: dict[int, TermEvidence] = {}
         self._terms_before: dict[Handling, TermEvidence | None] = {}
-        self._reader = _KeepingReader(has_commands=any(type(e) is Started and e.accepted for e in events))
+        self.reader = _KeepingReader(has_commands=any(type(e) is Started and e.accepted for e in events))
         for event in events:
             is_from_clerk = 0 < self.size <= getattr(event, "source", 0)
             if not is_from_clerk:
@@ -74,7 +75,7 @@ class TraceHistory:
     def _take(self, event: Event) -> None:
         self._by_type[type(event)].append(event)
         self._by_server[server_of(event)].append(event)
-        call, handling = self._reader.read(event), self._reader.handling
+        call, handling = self.reader.read(event), self.reader.handling
         if type(event) is RpcSent and call is not None:
             self.calls.append(call)
         elif type(event) is ServerCrashed:
@@ -101,7 +102,7 @@ class TraceHistory:
 
     def call_of(self, event: Event) -> Call | None:
         """Return the call that an event belongs to."""
-        return self._reader.calls.get(getattr(event, "call", -1))
+        return self.reader.calls.get(getattr(event, "call", -1))
 
     def handling_of(self, event: Event) -> Handling | None:
         """Return the handling that a delivery begins, or that a reply ends."""

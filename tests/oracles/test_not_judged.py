@@ -172,7 +172,7 @@ def test_a_run_tells_it_once_and_harmlessly() -> None:
         NotJudged(what=MessageView.APPEND.value, instead="ask\x1b[31m", oracles=("log_matching", "elected")),
     )
     lines = UncheckedSummary([blind, (), blind]).lines()
-    assert lines[0] == "3 checks skipped data that raftkit cannot read, in 2 of 3 runs"
+    assert lines[0] == "3 checks skipped data that raftkit cannot interpret, in 2 of 3 runs"
     assert lines[1] == "  checks  elected, one_vote, log_matching"
     assert lines[3:5] == [f"  wanted  {MessageView.VOTE.value}", f"  wanted  {MessageView.APPEND.value}"]
     assert "\x1b" not in "".join(lines)
@@ -197,7 +197,7 @@ def test_messages_that_are_not_understood_get_one_paragraph() -> None:
         for text, methods in seen.items()
     ]
     assert UncheckedSummary([*runs, ()]).lines() == [
-        "1 check skipped data that raftkit cannot read, in 3 of 4 runs",
+        "1 check skipped data that raftkit cannot interpret, in 3 of 4 runs",
         "  checks  elected",
         "  seen    methods named ask, tell, move",
         "  seen    Heartbeat has Id",

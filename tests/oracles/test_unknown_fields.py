@@ -63,7 +63,7 @@ def test_no_unknown_field_is_an_alarm(events):
     [
         (hiding("last_log_term"), "up_to_date"),
         (lambda args: args | {"type": 1}, "one_vote"),
-        (lambda args: args | {"candidate_id": 5000 + args["candidate_id"]}, "one_vote"),
+        (lambda args: args | {"candidate_id": -1}, "one_vote"),
     ],
 )
 def test_votes_that_cannot_be_judged_are_named(events, change, oracle):

@@ -123,7 +123,8 @@ def commit_index_in_a_bare_heartbeat():
 
 
 def follower_may_have_been_told():
-    return call(History().append(0, 1, 1, (0, 0), [(1, 101)]), 0, 1, "notify", upto=1).apply(1, 1, 101)
+    history = History(5).append(0, 1, 1, (0, 0), [(1, 101)]).append(0, 2, 1, (0, 0), [(1, 101)])
+    return call(history, 0, 1, "notify", upto=1).apply(1, 1, 101)
 
 
 def follower_cannot_have_been_told():

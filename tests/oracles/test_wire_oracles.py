@@ -358,7 +358,7 @@ def committed_by_another_reign_that_never_told():
 
 
 def applied_by_a_former_leader_as_a_follower():
-    history = History().append(0, 1, 1, (0, 0))
+    history = History(5).append(0, 1, 1, (0, 0))
     return history.append(2, 0, 2, (0, 0), [(2, "x")]).apply(0, 1, "x")
 
 
@@ -521,7 +521,7 @@ def a_later_candidate_with_an_entry_that_no_leader_has_made():
 
 def an_entry_of_a_term_with_a_leader_committed_alone():
     """It was made in term 1, before anybody sent any."""
-    history = History().vote(0, 1, 1).leads(0, 1).vote(0, 1, 2)
+    history = History().vote(0, 1, 1).append(0, 1, 1).vote(0, 1, 2)
     history.send_append(0, 1, 2, (1, 1), [], commit=1)
     return history
 
@@ -540,7 +540,7 @@ def a_later_leader_lacks_a_committed_entry_behind_an_empty_one():
 
 
 def applied_by_one_who_heard_of_no_commit():
-    return History().append(0, 1, 1, (0, 0), [(1, "x")]).apply(1, 1, "x")
+    return History(5).append(0, 1, 1, (0, 0), [(1, "x")]).apply(1, 1, "x")
 
 
 def a_snapshot_is_committed():

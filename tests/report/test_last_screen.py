@@ -483,7 +483,7 @@ def test_advice_on_blind_checks_is_left_out_if_the_cause_is_known(found: Code | 
     blind = NotJudged(what="a vote", instead="Yes", oracles=("one_vote",), missing=("vote_granted",))
     record = failed("A2B", code=found)
     rows = printed([replace(record, result=replace(record.result, not_judged=(blind,)))])
-    assert "1 check skipped data that raftkit cannot read" in rows
+    assert "1 check skipped data that raftkit cannot interpret" in rows
     assert ("  wanted  a vote" in rows) is (found is None)
 
 

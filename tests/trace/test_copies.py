@@ -38,7 +38,7 @@ class Voter:
 
 def is_kept(promise, copies, first_end=0, servers=(0, 1, 2, 3)):
     args = {"term": 1, "candidate_id": 0, "last_log_index": first_end, "last_log_term": 0}
-    trial = CopyTrial(copies, RpcSent(0, 1, 0, 1, "request_vote", 0, args), servers)
+    trial = CopyTrial(copies, RpcSent(0, 1, 0, 1, "request_vote", 0, args), servers, {})
     testimony = trial.testimony(promise, 1)
     assert bool(testimony.text) == (testimony.is_kept is False)
     return testimony.is_kept

@@ -38,7 +38,8 @@ class CopyWitness:
             or not self._trace.all(Persisted)
         ):
             return None
-        return CopyTrial(self._copies, first_ballot, self._trace.quorum.members, self._empty_index)
+        names = self._trace.reader.elections.names
+        return CopyTrial(self._copies, first_ballot, self._trace.quorum.members, names, self._empty_index)
 
     def _ask(self, breach: Breach, promise: Promise, line: int) -> Testimony:
         if (
@@ -53,15 +54,18 @@ class CopyWitness:
     def of_save(self, wrong: WrongStep, trial: SaveTrial) -> str:
         """Say how a disk lacks what was promised. A copy that keeps a promise clears all steps of the same code."""
         promise = trial.promise
-        code = wrong.step.place.stack, promise.kind, promise.is_plainly_unsaved
-        if code in self._cleared:
+        if self.has_cleared(wrong, trial):
             return ""
         testimony = self._ask(wrong.breach, promise, trial.line)
         if testimony.is_kept:
-            self._cleared.add(code)
+            self._cleared.add(_code_of(wrong, promise))
         elif testimony.is_kept is None and promise.is_plainly_unsaved:
             return f"S{promise.server} persisted nothing between receiving this change and sending its own message"
         return testimony.text
+
+    def has_cleared(self, wrong: WrongStep, trial: SaveTrial) -> bool:
+        """Whether a copy has kept its promise after a step of the same code."""
+        return _code_of(wrong, trial.promise) in self._cleared
 
     def of_log(self, wrong: WrongStep) -> str:
         """Say how the first save after a step lacks an entry that its server has acknowledged.
@@ -127,6 +131,10 @@ class CopyWitness:
             return None
         index, term = max(entries)
         return Promise(kind=PromiseKind.ENTRY, server=server, term=term, index=index)
+
+
+def _code_of(wrong: WrongStep, promise: Promise) -> object:
+    return wrong.step.place.stack, promise.kind, promise.is_plainly_unsaved
 
 
 def _acknowledged_entry(handling: Handling) -> tuple[int, int] | None:

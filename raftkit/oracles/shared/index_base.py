@@ -16,19 +16,38 @@ class IndexBase:
         given: The last index that all servers have from the start.
         has_begun: Whether a message has named an entry, or ``is_declared``.
         is_declared: Whether the implementation has said where its log begins.
+        may_apply_index_0: Whether the service's first command may be a no-op that was taken for a placeholder.
+        unsure_snapshot_ends: Where a snapshot really ends if its request does not count as AppendEntries do.
     """
 
     def __init__(self) -> None:
         self.given = 0
         self.has_begun = False
         self.is_declared = False
+        self.may_apply_index_0 = False
+        self.unsure_snapshot_ends: set[int] = set()
         self._has_seen_empty_log = False
+        self._may_have_dropped_no_op = False
+        self._snapshot_ends: set[int] = set()  # of the services' snapshots, as AppendEntries count
 
     def on_created(self, event: ServerCreated) -> None:
         """Take the implementation's own word, if it gives one: then nothing is learned."""
         if event.first_index is not None:
             self.given = event.first_index - 1
             self.has_begun = self.is_declared = True
+
+    def on_first_applied(self, command: object) -> None:
+        """Take the command that a service gets at index 1."""
+        self.may_apply_index_0 |= self._may_have_dropped_no_op and command is None
+
+    def on_snapshot_taken(self, index: int) -> None:
+        """Take the index up to which a service has made a snapshot."""
+        self._snapshot_ends.add(self.in_messages(index))
+
+    def on_snapshot_sent(self, last_index: int) -> None:
+        """Take the index in an InstallSnapshot. It may be an index where ``prev_log_index`` is a length."""
+        if last_index not in self._snapshot_ends and last_index + 1 in self._snapshot_ends:
+            self.unsure_snapshot_ends.add(last_index + 1)
 
     def without_placeholder(
         self, append: AppendRequest, may_have_led: Callable[[int], bool]
@@ -41,8 +60,10 @@ class IndexBase:
         has_commands_from_0 = self.has_begun and self.given < 0
         if not carries_index_0 or has_commands_from_0:
             return append
-        if append.commands[0] is not None and may_have_led(append.terms[0]):
-            return append  # a leader has made this entry, so it is a real one
+        if may_have_led(append.terms[0]):
+            if append.commands[0] is not None:
+                return append  # a leader has made this entry, so it is a real one
+            self._may_have_dropped_no_op = True
         return AppendRequest(append.term, 0, 0, append.terms[1:], append.commands[1:], append.commit)
 
     def learn(self, append: AppendRequest, *, may_be_led: bool) -> None:

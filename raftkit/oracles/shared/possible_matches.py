@@ -20,7 +20,7 @@ def possible_matches(
         counts_old_entries: Whether to include followers that have ``index`` but no entry of the leader's term.
     """
     reign = record.reigns[term]
-    own_index = _first_own_index(record, term, index)
+    own_index = first_own_index(record, term, index)
     heard = dict(record.unknown.heard_by(reign.leader))
     for server, heard_ns in record.unknown.heard_by(knower).items():
         heard[server] = max(heard_ns, heard.get(server, heard_ns))
@@ -37,7 +37,7 @@ def possible_matches(
     return matches
 
 
-def _first_own_index(record: Record, term: int, index: int) -> int:
+def first_own_index(record: Record, term: int, index: int) -> int:
     """Return the first index from ``index`` on at which the leader has, or may have, an entry of its own term."""
     reign = record.reigns[term]
     if reign.terms.get(index) == term:

@@ -57,8 +57,8 @@ class UnclearBallots:
                 self.on_done()
         elif (mark := pre_vote_mark(event)) is not None:
             self._doubt = f"RequestVote has a field {mark!s:.40}, which may mark it as a PreVote"
-        elif number(event.args, "candidate") not in (None, event.source):
-            self._doubt = "the candidate in RequestVote is not the sender's id"
+        elif (number(event.args, "candidate") or 0) < 0:
+            self._doubt = "the candidate in RequestVote is negative"
 
     @property
     def not_judged(self) -> tuple[NotJudged, ...]:

@@ -126,7 +126,7 @@ class UncheckedSummary:
             advice = ["add a method `decode` to the adapter, so that raftkit can read these messages"]
         runs = f", in {self._blind_runs:,} of {self._runs:,} runs" if self._runs > 1 else ""
         return [
-            f"{pluralize(len(whole.oracles), 'check')} skipped data that raftkit cannot read{runs}",
+            f"{pluralize(len(whole.oracles), 'check')} skipped data that raftkit cannot interpret{runs}",
             f"  checks  {sanitize_line(', '.join(whole.oracles))}",
             *(f"  seen    {sanitize_line(seen)}" for seen in self._seen()),
             *(f"  wanted  {wanted}" for wanted in whole.wanted),

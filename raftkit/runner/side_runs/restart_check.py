@@ -33,6 +33,7 @@ class Success(msgspec.Struct):
 
     Attributes:
         index: The last of them.
+        call: The request that has brought them.
         disk: What the follower had saved when its reply left.
         next_call: The leader's next message, which begins behind them.
         method: That message's method, and what it was called with.
@@ -44,6 +45,7 @@ class Success(msgspec.Struct):
     index: int
     at_ns: int
     disk: Disk
+    call: Call
     next_call: Call | None = None
     method: str = ""
     args: bytes = b""
@@ -86,9 +88,11 @@ class Promises(TakesByKind):
         if call is None or event.copy:
             return
         asked = self._asked.pop(event.call, None)
-        if call.is_accepted and call.ballot is not None and asked is not None:
+        if not call.is_accepted:
+            return
+        if call.ballot is not None and asked is not None:
             self._on_vote(event, call, call.ballot.term, asked)
-        elif call.is_accepted and call.append is not None and call.reply_term == call.append.term:
+        elif call.append is not None and call.reply_term == call.append.term:
             self._on_success(event, call, call.append)
 
     def _on_append(self, event: RpcDelivered, call: Call, append: AppendRequest) -> None:
@@ -105,7 +109,7 @@ class Promises(TakesByKind):
         if append.terms:
             disk = self._cluster.saved(follower)
             self._newest[follower] = Success(
-                follower, event.source, append.term, append.last_index, event.at_ns, disk
+                follower, event.source, append.term, append.last_index, event.at_ns, disk, call
             )
 
     def _on_vote(self, event: RpcReplied, call: Call, term: int, asked: tuple[Disk, str, bytes]) -> None:
@@ -137,7 +141,7 @@ class Promises(TakesByKind):
         if self._record.configurations is None:
             for key, asked_ns in islice(self._record.doubtful_votes.items(), TRIED):
                 granted = self._granted.get(key)
-                if granted is None:
+                if granted is None or not self._is_promise(granted.call):
                     continue
                 votes_twice = votes_as_candidate(granted, new_side_run())
                 if votes_twice:
@@ -147,15 +151,22 @@ class Promises(TakesByKind):
             return None
 
         for vote in self._votes:
-            if broken := find_forgotten_vote(vote, new_side_run):
+            if self._is_promise(vote.call) and (broken := find_forgotten_vote(vote, new_side_run)):
                 return broken
         for success in self._successes:
+            if not self._is_promise(success.call):
+                continue
             disk_now = self._cluster.saved(success.follower)
             accepts = _accepts(success, success.disk, new_side_run())
             # If the follower also refuses it with its latest disk, missing entries are not the reason.
             if accepts is False and _accepts(success, disk_now, new_side_run()):
                 return _entries_not_saved(success)
         return None
+
+    def _is_promise(self, call: Call) -> bool:
+        """Whether the run has confirmed that the reply to a call is a yes."""
+        assert call.reply is not None
+        return self._record.reader.reply_forms.is_sure(call, call.reply.reply, is_yes=True)
 
 
 def _accepts(success: Success, disk: Disk, side_run: RestartedCopy) -> bool | None:

@@ -12,6 +12,7 @@ from raftkit.trace.calls._heartbeats import is_shown_as_heartbeat
 from raftkit.trace.calls._outline import outline_of
 from raftkit.trace.calls._paper_call import PaperCall, as_paper_call
 from raftkit.trace.calls._reader import MOST_CALLS, CallReader
+from raftkit.trace.calls._reply_forms import other_flags
 from raftkit.trace.calls._request import ADAPTER_LABELS, read_request
 
 __all__ = [
@@ -25,6 +26,7 @@ __all__ = [
     "as_paper_call",
     "is_shown_as_heartbeat",
     "may_hold_entries",
+    "other_flags",
     "outline_of",
     "plain_values",
     "read_request",

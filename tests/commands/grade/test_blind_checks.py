@@ -10,7 +10,7 @@ from raftkit.commands.grade.output import write_student
 from raftkit.commands.grade.output.question_lines import brief_lines
 
 NOT_UNDERSTOOD = {("ada", seed): "is not understood" for seed in range(10_000)}
-HEADING = "checks skipped data that raftkit cannot read"
+HEADING = "checks skipped data that raftkit cannot interpret"
 
 
 def reports(book: Gradebook, out: Path) -> list[str]:
@@ -33,7 +33,7 @@ def test_checks_that_could_not_judge_are_shown_everywhere(tmp_path: Path) -> Non
     assert f"{HEADING}: commit_safety" in (out / "index.html").read_text()
     assert (f"  Skipped checks: ada: these {HEADING}: commit_safety", "") in brief_lines(book.to_decide, None)
     ada, bob = reports(book, out)
-    assert "1 check skipped data that raftkit cannot read" in ada
+    assert "1 check skipped data that raftkit cannot interpret" in ada
     assert "&lt;b&gt;Reply(Err)" in ada
     assert HEADING not in bob
 

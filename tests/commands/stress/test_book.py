@@ -57,7 +57,7 @@ def test_what_oracles_could_not_see_is_told_at_the_end(progress):
     blind = (NotJudged(what="an AppendEntries", instead="methods called tell", oracles=("log_matching",)),)
     put(progress, entry(100), entry(101, not_judged=blind), entry(102, not_judged=blind))
     told = [text for text, _ in summary_lines(progress)]
-    assert "1 check skipped data that raftkit cannot read, in 2 of 3 runs" in told
+    assert "1 check skipped data that raftkit cannot interpret, in 2 of 3 runs" in told
     [known] = stress_report(progress)["not_judged"]
     assert known == {
         "seen": "methods called tell",

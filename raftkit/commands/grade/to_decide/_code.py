@@ -39,7 +39,9 @@ def skipped_checks(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     """Ask about passes that prove less than those of other students."""
     grade, texts = facts.grade_of(one), []
     if grade and grade.blind_checks:
-        texts.append(f"these checks skipped data that raftkit cannot read: {', '.join(grade.blind_checks)}")
+        texts.append(
+            f"these checks skipped data that raftkit cannot interpret: {', '.join(grade.blind_checks)}"
+        )
     if grade and grade.messages_not_checked and facts.is_complete:
         advice = facts.retry("--resume tries again")
         texts.append(f"the submission's messages were not checked ({advice}): {grade.messages_not_checked}")

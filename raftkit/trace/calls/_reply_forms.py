@@ -1,0 +1,147 @@
+"""Learns which replies mean what their ``vote_granted`` or ``success`` says, although they have other flags, too.
+
+A voter may answer with ``vote_granted`` for the log and ``valid`` for the term, and its candidate count the vote only
+if both are true. Another Raft has a second flag that decides nothing. No name tells the two apart, so only the caller's
+next step does: a candidate that leads with replies of one form has counted that form.
+"""
+
+import re
+from collections import defaultdict
+from collections.abc import Iterator
+from functools import lru_cache
+from typing import Any, NamedTuple
+
+from raftkit.trace.calls._call import Call
+from raftkit.trace.messages import MessageKind, key_of, normalize_name
+
+_STATUS = re.compile("(state|status|code|err|error|result|reason|outcome|valid|^ok)$")
+"""In the names of numbers and texts that may be enums. Any other number may be an index, and any other text a name."""
+
+
+class ReplyForm(NamedTuple):
+    """The answer of a reply, with the names and values of its other flags."""
+
+    kind: MessageKind
+    is_yes: bool
+    flags: tuple[tuple[Any, Any], ...]
+
+
+class UnconfirmedReply(NamedTuple):
+    """Replies of one form between two servers in one term. ``last_index`` is the highest that their requests reach."""
+
+    form: ReplyForm
+    caller: int
+    replier: int
+    term: int
+    last_index: int
+
+
+def other_flags(reply: Any, answer: str) -> tuple[tuple[Any, Any], ...]:
+    """Return the flags and enums of a reply, except for its ``answer``: ``vote_granted`` or ``success``."""
+    if type(reply) is not dict:
+        return ()
+    others = _other_keys(tuple(reply), answer)
+    return tuple(
+        (key, reply[key])
+        for key, may_be_enum in others
+        if type(reply[key]) is bool or (may_be_enum and isinstance(reply[key], int | str | None))
+    )
+
+
+@lru_cache(maxsize=4096)
+def _other_keys(keys: tuple[object, ...], answer: str) -> tuple[tuple[object, bool], ...]:
+    """Return each key that is neither the answer nor the term, and whether its name suggests an enum."""
+    message = dict.fromkeys(keys)
+    known = key_of(message, answer), key_of(message, "term")
+    return tuple((key, bool(_STATUS.search(normalize_name(key)))) for key in keys if key not in known)
+
+
+def _form_of(call: Call, reply: Any, *, is_yes: bool) -> ReplyForm | None:
+    """Return the form of a reply; None if nothing in it can overrule its answer."""
+    flags = other_flags(reply, "success" if call.is_append else "vote_granted")
+    if not flags or call.kind is None:
+        return None
+    # Most refusals have a reason. Only one with a true flag, such as ``duplicate``, may be meant as a yes.
+    if not is_yes and not any(value is True for _, value in flags):
+        return None
+    return ReplyForm(call.kind, is_yes, flags)
+
+
+class ReplyForms:
+    """The forms of one run's replies.
+
+    Attributes:
+        has_flags: Whether any reply has had another flag. Until then, ``on_request`` need not be called.
+    """
+
+    def __init__(self) -> None:
+        self.has_flags = False
+        self._confirmed: set[ReplyForm] = set()
+        # By form, and then by caller, replier and term: the highest index that such a request has reached.
+        self._unconfirmed: dict[ReplyForm, dict[tuple[int, int, int], int]] = defaultdict(dict)
+        # By kind, caller and term: the forms of the votes, or of the replies that have accepted entries.
+        self._yeses: dict[tuple[MessageKind, int, int], set[ReplyForm]] = defaultdict(set)
+        self._first_commits: dict[int, int] = {}  # by term, in the first request whose entries were accepted
+        self._refusals: dict[tuple[int, int], tuple[ReplyForm, Call]] = {}  # the last, by caller and replier
+
+    def on_replied(self, call: Call, reply: Any, reply_term: int | None, *, is_yes: bool) -> None:
+        """Take the reply to a RequestVote or an AppendEntries."""
+        form = _form_of(call, reply, is_yes=is_yes)
+        if form is None or call.term is None or call.proves_nothing:
+            return
+        self.has_flags = True
+        if not is_yes:
+            self._refusals[call.source, call.target] = form, call
+        elif not call.is_heartbeat:
+            self._yeses[form.kind, call.source, call.term].add(form)
+            if call.leader_commit is not None:
+                self._first_commits.setdefault(call.term, call.leader_commit)
+        if form not in self._confirmed:
+            key = call.source, call.target, max(call.term, reply_term or 0)
+            reached = self._unconfirmed[form]
+            reached[key] = max(call.last_index or 0, reached.get(key, 0))
+
+    def on_request(self, call: Call, term: int) -> None:
+        """Take a request of a candidate or a leader, which may show how it has read the replies so far."""
+        refusal = self._refusals.get((call.source, call.target))
+        if refusal is not None and _has_given_in(refusal[1], call):
+            self._confirm(refusal[0])
+        if not call.is_append:
+            return
+        if refusal is not None and refusal[1].is_vote_request:
+            del self._refusals[call.source, call.target]  # it has won, perhaps by this very reply
+        self._confirm_only_yes(MessageKind.REQUEST_VOTE, call.source, term)
+        commit = call.leader_commit
+        if commit is not None and commit > self._first_commits.get(term, commit):
+            self._confirm_only_yes(MessageKind.APPEND_ENTRIES, call.source, term)
+
+    def _confirm_only_yes(self, kind: MessageKind, leader: int, term: int) -> None:
+        """A leader has won or committed. If all replies that said yes had one form, it has counted that form."""
+        forms = self._yeses.get((kind, leader, term), ())
+        if len(forms) == 1:
+            self._confirm(*forms)
+
+    def _confirm(self, form: ReplyForm) -> None:
+        self._confirmed.add(form)
+        self._unconfirmed.pop(form, None)
+
+    def is_sure(self, call: Call, reply: Any, *, is_yes: bool) -> bool:
+        """Return whether a reply surely means its answer."""
+        form = _form_of(call, reply, is_yes=is_yes)
+        return form is None or form in self._confirmed
+
+    def unconfirmed(self, kind: MessageKind, *, is_yes: bool) -> Iterator[UnconfirmedReply]:
+        """Yield the replies with this answer that may mean the opposite."""
+        for form, reached in self._unconfirmed.items():
+            if form.kind is kind and form.is_yes == is_yes:
+                for (caller, replier, term), last_index in reached.items():
+                    yield UnconfirmedReply(form, caller, replier, term, last_index)
+
+
+def _has_given_in(refused: Call, request: Call) -> bool:
+    """Return whether a request shows that its sender has taken an earlier one for refused."""
+    if refused.is_vote_request:
+        return request.is_vote_request and request.term != refused.term
+    if request.term != refused.term or request.prev_index is None or refused.prev_index is None:
+        return False
+    return request.prev_index < refused.prev_index
