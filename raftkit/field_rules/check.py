@@ -8,10 +8,12 @@ A ``matchIndex`` is judged only if a commit reads it, and a ``votedFor`` only if
 known to be new only if its size has changed. A step on a log, a save or a leader needs one of the ``witnesses/``.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from raftkit.field_rules.recording.doubts import Doubt, find_doubts
+from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.objections import unconfirmed_convention
+from raftkit.field_rules.recording.doubts import find_doubts
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.records import Recording
 from raftkit.field_rules.recording.variables import Field
@@ -22,12 +24,16 @@ from raftkit.field_rules.wrong_step import WrongStep
 from raftkit.model import Failure
 from raftkit.support.text import listed
 from raftkit.trace import Event
+from raftkit.trace.conventions import Convention
 from raftkit.trace.copies import Copies
 from raftkit.trace.run_history import RunHistory
 
 CHECKED_RULES = tuple(rule for rule in FIELD_RULES if rule.certainty is not Certainty.HINT)
 
-_SUBJECTS: dict[RunSort | Field, str] = {
+_Obstacle = RunSort | Field | Convention | Breach
+"""The sort of run, a variable that cannot be read, an unconfirmed convention, or a suspicion without evidence."""
+
+_SUBJECTS: dict[Field, str] = {
     Field.TERM: "the term",
     Field.VOTE: "the vote",
     Field.ROLE: "the role",
@@ -37,7 +43,7 @@ _SUBJECTS: dict[RunSort | Field, str] = {
 }
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, kw_only=True)
 class FieldCheck:
     """What the fields of one run show.
 
@@ -45,61 +51,92 @@ class FieldCheck:
         steps: The first wrong step of each kind, the earliest first.
         left_out: Why some rules could not judge the run, as a clause; mostly empty.
         rules: The names of those that have judged it.
+        has_skipped: Whether a rule that applies to this run has not judged all of it.
     """
 
     steps: tuple[WrongStep, ...]
     left_out: str
     rules: tuple[str, ...]
+    has_skipped: bool
 
 
 def check_fields(recording: Recording, events: Sequence[Event], copies: Copies | None = None) -> FieldCheck:
     """Check a run, also one below a service. The recording needs no statements."""
     history = History(recording, RunHistory(events))
-    doubts = find_doubts(history)
-    witnesses = Witnesses(history, copies)
-    firsts = [
-        (wrong, rule)
-        for rule in CHECKED_RULES
-        if (wrong := _first_proved(_suspects(history, rule, doubts), witnesses))
-    ]
+    judge = _Judge(history, copies)
+    firsts = [(wrong, rule) for rule in CHECKED_RULES if (wrong := judge.first_proved(rule))]
     # The first wrong step of the run counts, and those of other kinds that cannot follow from it.
     by_kind: dict[str, WrongStep] = {}
     for wrong, rule in sorted(firsts, key=lambda first: first[0].at.position):
         if not by_kind or rule.certainty is Certainty.BY_ITSELF:
             by_kind.setdefault(wrong.name, wrong)
-    obstacles = {
-        rule: rule.obstacle(history) or next((each for each in rule.needs if each in doubts), None)
-        for rule in CHECKED_RULES
-    }
-    rules = tuple(rule.name for rule, obstacle in obstacles.items() if obstacle is None)
-    return FieldCheck(tuple(by_kind.values()), _left_out_text({*filter(None, obstacles.values())}), rules)
+    obstacles = set(judge.obstacles.values())
+    return FieldCheck(
+        steps=tuple(by_kind.values()),
+        left_out=_left_out_text(obstacles),
+        rules=tuple(rule.name for rule in CHECKED_RULES if rule not in judge.obstacles),
+        has_skipped=any(_is_skipped_for(obstacle, history) for obstacle in obstacles),
+    )
+
+
+class _Judge:
+    """Decides which steps of one run are findings. No rule does that by itself.
+
+    Attributes:
+        obstacles: For each rule that was asked and could not judge all of the run, the first reason.
+    """
+
+    def __init__(self, history: History, copies: Copies | None) -> None:
+        self._history = history
+        self._doubts = find_doubts(history)
+        self._witnesses = Witnesses(history, copies)
+        self.obstacles: dict[FieldRule, _Obstacle] = {}
+
+    def first_proved(self, rule: FieldRule) -> WrongStep | None:
+        """Return the first step that is wrong under every reading which the run allows."""
+        if obstacle := rule.obstacle(self._history):
+            self.obstacles[rule] = obstacle
+            return None
+        if doubted := [variable for variable in rule.needs if variable in self._doubts]:
+            self.obstacles[rule] = doubted[0]  # the steps before the doubt still count
+        undecided: list[_Obstacle] = []
+        for wrong in _suspects(self._history, rule):
+            if not wrong.is_borne_out(self._doubts):
+                undecided += [variable for variable in wrong.rests_on if variable in self._doubts]
+            elif convention := unconfirmed_convention(self._history, wrong):
+                undecided.append(convention)
+            elif not is_suspicion(wrong):
+                return wrong
+            elif witness := self._witnesses.testimony(wrong):
+                return replace(wrong, witness=witness)
+            elif not self._witnesses.has_cleared(wrong):
+                undecided.append(wrong.breach)
+        if undecided:
+            self.obstacles.setdefault(rule, undecided[0])
+        return None
 
 
 def find_reported_step(history: History, failure: Failure) -> WrongStep | None:
     """Return the step that a check has proved, in another recording of the same run."""
-    steps = (wrong for rule in CHECKED_RULES for wrong in _suspects(history, rule, {}))
+    steps = (wrong for rule in CHECKED_RULES for wrong in _suspects(history, rule))
     sought = failure.variant, failure.any_evidence.rule_broken_ns
     return next((wrong for wrong in steps if (wrong.name, wrong.step.place.at_ns) == sought), None)
 
 
-def _suspects(history: History, rule: FieldRule, doubts: Mapping[Field, Doubt]) -> list[WrongStep]:
-    """Return the steps that no safe design takes, as far as the run bears their readings out; the earliest first."""
-    steps = () if rule.obstacle(history) else rule(history)
-    sure = (wrong for wrong in steps if wrong.is_sure and wrong.is_borne_out(doubts))
-    return sorted(sure, key=lambda wrong: wrong.at.position)
+def _suspects(history: History, rule: FieldRule) -> list[WrongStep]:
+    """Return the steps that no safe design takes, by the usual reading of fields and messages; the earliest first."""
+    steps = () if rule.obstacle(history) else rule.by_usual_reading(history)
+    return sorted((wrong for wrong in steps if wrong.is_sure), key=lambda wrong: wrong.at.position)
 
 
-def _first_proved(steps: list[WrongStep], witnesses: Witnesses) -> WrongStep | None:
-    """Return the first step that needs no witness, or has one."""
-    for wrong in steps:
-        if not is_suspicion(wrong):
-            return wrong
-        if witness := witnesses.testimony(wrong):
-            return replace(wrong, witness=witness)
-    return None
+def _is_skipped_for(obstacle: _Obstacle, history: History) -> bool:
+    """Whether a rule should have judged the run. A lab that has only elections so far needs no fields for a log."""
+    if obstacle in (Field.LOG, Field.COMMIT, Field.MATCH):
+        return bool(history.trace.starts)
+    return obstacle not in (RunSort.MEMBERS, RunSort.FILES)
 
 
-def _left_out_text(obstacles: set[RunSort | Field]) -> str:
+def _left_out_text(obstacles: set[_Obstacle]) -> str:
     if RunSort.MEMBERS in obstacles:
         return "the state invariants do not apply to membership changes"
     reasons = []
@@ -109,4 +146,7 @@ def _left_out_text(obstacles: set[RunSort | Field]) -> str:
         reasons.append("raftkit cannot read which replies grant a vote")
     if RunSort.FILES in obstacles:
         reasons.append("raftkit cannot check state invariants when a server persists to its own files")
+    reasons += [convention.seen for convention in Convention if convention in obstacles]
+    if suspicions := [breach.words for breach in Breach if breach in obstacles]:
+        reasons.append(f"raftkit could not confirm or rule out that a server {listed(suspicions)}")
     return "; ".join(reasons)

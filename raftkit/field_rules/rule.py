@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 
+from raftkit.field_rules.objections import unconfirmed_convention
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.wrong_step import WrongStep
@@ -63,6 +64,12 @@ class FieldRule:
         return next((variable for variable in self.needs if variable not in history.variables), None)
 
     def __call__(self, history: History) -> Iterator[WrongStep]:
+        """Yield the steps that are wrong under every reading of the messages that the run allows."""
+        return (
+            wrong for wrong in self.by_usual_reading(history) if not unconfirmed_convention(history, wrong)
+        )
+
+    def by_usual_reading(self, history: History) -> Iterator[WrongStep]:
         """Yield the wrong steps. A server with a new disk is not judged, because it has rightly forgotten all."""
         for wrong in self.search(history):
             if not any(wipe < wrong.at.line for wipe in history.trace.wipes(wrong.at.server)):

@@ -1,8 +1,8 @@
 """Which checks a run has skipped. The verdict line of every command counts these names, each once.
 
 A skipped check is one that should have judged a run, and could not judge all of it. A check that the user or the suite
-has turned off is not skipped. The rules on fields are not counted: they judge only a sample of the runs, most tests
-never exercise all of them, and a line of their own says how many were checked.
+has turned off is not skipped. The state invariants count as one check, and a line of their own says how many were
+checked.
 """
 
 from collections.abc import Collection, Iterable
@@ -10,6 +10,8 @@ from collections.abc import Collection, Iterable
 from raftkit.model._failure import Remark
 from raftkit.model._result import NotJudged
 
+STATE_INVARIANTS = "state_invariants"
+"""The name of that check."""
 UNFINISHED_SEARCH = "UnfinishedSearch"
 """The kind of remark for a history that the course's tester has accepted without finishing its check."""
 SIZE_LIMITS_UNCHECKED = "the limits on the size of the saved log and snapshot are not checked for files"

@@ -3,6 +3,9 @@
 ``fields.py`` takes the reading that fits best, which is enough to show values. To accuse a server, it must fit all. A
 server with a damaged log still sends what that log has. So if it sends an entry that raftkit does not see in its log,
 raftkit may have misread that log ever since a message last confirmed it.
+
+The same holds for a convention: which server a slot stands for, or whether a number is an index or a length. The run
+must confirm it before a rule may rest on it.
 """
 
 from bisect import bisect_right
@@ -13,6 +16,7 @@ from typing import NamedTuple
 from raftkit.field_rules.recording.history import APPEND, History
 from raftkit.field_rules.recording.life import END, Life, TraceMark
 from raftkit.field_rules.recording.log import Log
+from raftkit.field_rules.recording.slot_writes import SlotWrites
 from raftkit.field_rules.recording.variables import Field
 from raftkit.trace import Applied, SnapshotTaken, Started, StateRead
 from raftkit.trace.calls import PaperCall
@@ -56,18 +60,38 @@ def _of_commit(history: History) -> Iterator[Doubt]:
     )
     shown = {index for index in indexes if index and index > 0}
     states = (*(life.first for life in history.lives), *(change.after for change in history.changes))
-    if len(shown) > 1 and shown.isdisjoint(state.commit for state in states):
+    is_never_shown = len(shown) > 1 and shown.isdisjoint(state.commit for state in states)
+    if is_never_shown or _may_commit_count_otherwise(history):
         yield Doubt(0, END)
 
 
+def _may_commit_count_otherwise(history: History) -> bool:
+    """Whether the commit index may be a length where the log or the requests have indexes, or the other way round.
+
+    The first AppendEntries has the field's first value, and an index is that of the last entry which a server applies.
+    Where the service counts otherwise, only that first value tells: an index then is that of the empty log.
+    """
+    first = history.lives[0].first
+    first_sent = next((call.leader_commit for call in history.trace.appends), None)
+    if first.commit is not None and first_sent is not None and first_sent == first.commit + 1:
+        return True
+    leads = [
+        mark.state.commit - index
+        for mark in history.emitted
+        if mark.state.commit is not None and (index := _applied_index(history, mark)) is not None
+    ]
+    if leads and min(leads) >= 0:
+        return min(leads) > 0
+    return first.commit is not None and first.log is not None and first.commit != first.log.base
+
+
 def _of_matches(history: History) -> Iterator[Doubt]:
-    """A follower's reply changes that follower's slot. It changes another one if the servers count from 1."""
-    for write in (each for life in history.lives for each in life.writes[Field.MATCH]):
-        got = write.message_at_hand()
-        if got and (call := got.answered) and call.is_append and write.old and write.new:
-            slots = {*filter(write.concerns, write.new)} - {write.server}
-            if len(slots) == 1 and call.target not in slots:
-                yield Doubt(0, write.position)
+    """A follower's success sets that follower's slot, to an index of the log."""
+    writes = SlotWrites(history)
+    if writes.contradicted_at is not None:
+        yield Doubt(0, writes.contradicted_at)
+    if not writes.show_servers() or writes.may_count_otherwise():
+        yield Doubt(0, END)
 
 
 def _of_log(history: History) -> Iterator[Doubt]:

@@ -55,7 +55,7 @@ def field_writes(recording: Recording, events: Sequence[Event]) -> dict[tuple[st
     """Return the writes of all incarnations, by path and server."""
     writes: dict[tuple[str, int], list[FieldWrite]] = {}
     for position, turn, _ in living(recording, events):
-        record = recording.records[position]  # as it was recorded: `living` renumbers TinyKV's servers
+        record = recording.records[position]  # as it was recorded: `living` may renumber the servers
         if isinstance(record, Changed | EntriesChanged):
             own = writes.setdefault((shorten(record.path, LONGEST_TEXT), turn.server), [])
             own.append(FieldWrite(position, turn, _value_after(record, turn, own), record.stack))

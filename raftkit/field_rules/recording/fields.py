@@ -67,7 +67,8 @@ def may_be_variable(path: str) -> bool:
     return bool(_ANY_NAME.search(normalize_name(path)))
 
 
-def _is_named(variable: Field, path: str) -> bool:
+def is_named(variable: Field, path: str) -> bool:
+    """Whether the name of a field may stand for a variable."""
     return bool(re.search(_NAMES[variable], normalize_name(path)))
 
 
@@ -89,6 +90,7 @@ class FieldReading:
         *,
         hides_entries: bool = False,
         begins_at_zero: bool = False,
+        renames_servers: bool = False,
     ) -> None:
         """Choose the fields.
 
@@ -98,6 +100,7 @@ class FieldReading:
             constants: The roles that numbers stand for, as far as the source has names for them.
             hides_entries: Whether the log is known to have entries that the service does not count.
             begins_at_zero: Whether messages have an entry at index 0. The service still counts from 1.
+            renames_servers: Whether a candidate has named itself by another number than raftkit's.
         """
         self._samples, self._shapes = samples, shapes
         self.snapshots, self.hides_entries = snapshots, hides_entries
@@ -107,7 +110,8 @@ class FieldReading:
         if Field.TERM not in self.paths:
             self._choose_reported_term()
         self._votes: dict[str, int] = {}
-        self._choose_vote()
+        self._choose_vote(renames_servers=renames_servers)
+        self._no_vote = self._value_for_nobody()
         self._choose(Field.COMMIT, int, commit_agrees)
         if self._commit_is_next():
             del self.paths[Field.COMMIT]
@@ -170,14 +174,14 @@ class FieldReading:
 
     def vote_of(self, value: object) -> int | None:
         """Return the server that a value of ``votedFor`` stands for, or ``NOBODY``; None if that is not known."""
-        if value in (None, "") or (type(value) is int and value < 0):
+        if value in (None, "", self._no_vote) or (type(value) is int and value < 0):
             return NOBODY
         return value if type(value) is int and not self._votes else self._votes.get(repr(value))
 
-    def vote_text(self, server: int, first_id: int) -> str:
+    def vote_text(self, server: int) -> str:
         """Return the value by which ``votedFor`` names a server."""
         names = (text for text, each in self._votes.items() if each == server)
-        return next(names, f"S{server}" if self._votes else str(server + first_id))
+        return next(names, f"S{server}" if self._votes else str(server))
 
     def _role_of(self, value: object) -> str | None:
         """Return the role that a value stands for. Once the leader's value is known, any unknown one is no leader."""
@@ -193,7 +197,7 @@ class FieldReading:
             for path, had in self._shapes.items()
             if had == {shape} or (not had and variable is Field.VOTE)
         ]
-        named = [path for path in fits if _is_named(variable, path)]
+        named = [path for path in fits if is_named(variable, path)]
         return sorted(named, key=lambda path: (path.count("."), len(path), path))
 
     def _share(
@@ -233,13 +237,14 @@ class FieldReading:
             if fmean(values.get(path) == term for term, values in reads) >= AGREEMENT:
                 self.paths.setdefault(Field.TERM, path)
 
-    def _choose_vote(self) -> None:
+    def _choose_vote(self, *, renames_servers: bool) -> None:
         """Find the field of the vote. It may name S0 as 0, as 1 or as ``"node1"``; the granted votes tell how."""
-        self._choose(Field.VOTE, int, vote_agrees)
+        if not renames_servers:
+            self._choose(Field.VOTE, int, vote_agrees)
         if self._shapes.get(self.paths.get(Field.VOTE, "")):
             return
         votes = [(each, candidate) for each in self._samples if (candidate := vote_shown(each)) is not None]
-        named = (path for path in self._shapes if _is_named(Field.VOTE, path))
+        named = (path for path in self._shapes if is_named(Field.VOTE, path))
         for path in sorted(named, key=len):
             # Only granted votes count, because a candidate's request may leave late.
             pairs = Counter(
@@ -254,6 +259,12 @@ class FieldReading:
             if is_name and fitting > MOST * pairs.total():
                 self.paths[Field.VOTE], self._votes = path, meanings
                 return
+
+    def _value_for_nobody(self) -> int | None:
+        """Return the vote of a new server, if that is a number beyond all servers, such as 3 among three."""
+        first = self._new_values().get(self.paths.get(Field.VOTE, ""))
+        is_beyond = type(first) is int and all(first > sample.server for sample in self._samples)
+        return first if is_beyond else None
 
     def _choose_role(self, constants: Mapping[object, str]) -> None:
         """Find the field of the role: by the names of its values, or else by what servers send while it has each."""
@@ -282,7 +293,7 @@ class FieldReading:
             path
             for path, value in values.items()
             if value != self._new_values().get(path)
-            and (role_named(value) or _is_named(Field.ROLE, path) or self._is_leader_flag(path))
+            and (role_named(value) or is_named(Field.ROLE, path) or self._is_leader_flag(path))
         ]
 
         def share(path: str) -> float:

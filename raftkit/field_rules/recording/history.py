@@ -71,7 +71,7 @@ class History:
         self.program = Program(recording)
         self._living = list(living(recording, self.events))
         calls = {call.request.call: call for call in self.trace.calls if isinstance(call, PaperCall)}
-        self.layout = find_layout(recording, self._living, self.events, calls)
+        self.layout = find_layout(recording, self._living, self.events, calls, trace.reader.elections.names)
         self.name, self.snapshots = self.layout.name, self.layout.snapshots
         self.lives = read_lives(recording, self._living, self.events, calls, self.layout)
         fold_late_starts(self.lives)
@@ -134,7 +134,7 @@ class History:
         return None
 
     def _note_entries_and_commits(self, change: Writes) -> None:
-        """Note the entries that a server gains with a change, and those that it commits as the leader."""
+        """Note the entries that a server gains with a change, and those that it is the first to commit."""
         log, old, write = change.after.log, change.before.log or _EMPTY, change.writes[-1]
         if log is None or max(abs(log.last), abs(old.base)) > MOST_ENTRIES:
             return
@@ -144,8 +144,11 @@ class History:
         self._covered[write.server] = max(covered, log.base)
         for index in range(covered + 1, log.base + 1):
             self._had.setdefault((write.server, index, None), change.position)
-        if self.has_won(write, change.after) and change.after.commit is not None:
-            for index in range(len(self._committed) + 1, min(change.after.commit, log.last) + 1):
+        commit = change.after.commit
+        if commit is None or commit <= len(self._committed):
+            return
+        if self.has_won(write, change.after) or self.is_majority_with_leader(write, change.after):
+            for index in range(len(self._committed) + 1, min(commit, log.last) + 1):
                 self._committed[index] = log.term_at(index), change.position
 
     @cached_property
@@ -201,7 +204,7 @@ class History:
 
     def slot_name(self, variable: Field, peer: int | None) -> str:
         """Return what the source calls a peer's slot in a list, such as ``nextIndex[2]``; with no peer, the field."""
-        return self.name(variable) + ("" if peer is None else f"[{peer}]")
+        return self.name(variable) + ("" if peer is None else f"[{peer + self.lives[0].first_id}]")
 
     def replies(self, *kinds: MessageKind) -> Iterator[Reply]:
         """Yield the readable replies that servers give to these kinds of requests."""
@@ -276,6 +279,12 @@ class History:
             state.role is None and not self.reads_votes and (place.server, state.term) in self._claims
         )
         return state.role == LEADER or has_claimed or self.quorum.is_majority(voters)
+
+    def is_majority_with_leader(self, place: Place, state: State) -> bool:
+        """Whether a follower's commit index is at an entry of its leader's term, and these two are a majority."""
+        if state.log is None or state.commit is None or state.log.term_at(state.commit) != state.term:
+            return False
+        return any(self.quorum.is_majority({place.server, leader}) for leader in self.leaders_of(state.term))
 
     def leaders_of(self, term: int | None) -> set[int]:
         """Return the servers that have accepted a command, or have sent AppendEntries, in a term."""

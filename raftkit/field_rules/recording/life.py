@@ -217,7 +217,7 @@ class Life:
         fields: By the last name of any field: its last recorded value.
         turns: Each turn of its threads, with its position.
         parents: By thread: the thread that started it, and the position where it did.
-        first_id: What its code calls S0. The variables here count from 0 in any case.
+        first_id: The key of the slot for S0 in its code. The variables here count from 0 in any case.
     """
 
     server: int

@@ -29,6 +29,7 @@ from raftkit.field_rules.recording.records import (
     Turn,
     Waiting,
 )
+from raftkit.field_rules.recording.slots import first_server_id, numbered_from_zero
 from raftkit.field_rules.recording.variables import LEADER, OF_THE_LOG, Field, role_named
 from raftkit.model import MS
 from raftkit.trace import (
@@ -65,7 +66,8 @@ def living(recording: Recording, events: Sequence[Event]) -> Iterator[LivingReco
         if type(event) is ServerCrashed
     }
     turn = None
-    counting_from_one: set[int] = set()
+    servers = _servers(events)
+    first_id = first_server_id(recording, servers)
     for position, record in enumerate(recording.records):
         if type(record) is Ran:
             continue
@@ -74,26 +76,9 @@ def living(recording: Recording, events: Sequence[Event]) -> Iterator[LivingReco
             turn = record if is_alive else None
         if turn is None:
             continue
-        if type(record) is Changed:
-            record = _numbered_from_zero(record, turn.server, counting_from_one)
+        if first_id and type(record) is Changed:
+            record = numbered_from_zero(record, first_id, servers)
         yield position, turn, record
-
-
-class _Renumbered(Changed, frozen=True):
-    """Its servers count from 0, while the Raft's own ``id`` counts from 1, as TinyKV's does."""
-
-
-def _numbered_from_zero(record: Changed, server: int, counting_from_one: set[int]) -> Changed:
-    """Renumber the servers in TinyKV's vote and progress. Its field ``id`` adds a server to ``counting_from_one``."""
-    if record.path == "id" and record.value == server + 1:
-        counting_from_one.add(server)
-    if server not in counting_from_one:
-        return record
-    if isinstance(record.value, dict) and record.path.startswith("Prs[]"):
-        return _Renumbered(record.path, {peer - 1: each for peer, each in record.value.items()}, record.stack)
-    if isinstance(record.value, int) and record.path == "Vote":
-        return _Renumbered(record.path, record.value - 1, record.stack)
-    return record
 
 
 def _servers(events: Sequence[Event]) -> int:
@@ -115,8 +100,12 @@ def find_layout(
     records: Sequence[LivingRecord],
     events: Sequence[Event],
     calls: Mapping[int, PaperCall],
+    names: Mapping[int, int],
 ) -> FieldReading:
-    """Return which field of the implementation is which variable of Figure 2."""
+    """Return which field of the implementation is which variable of Figure 2.
+
+    ``names`` has the number by which each candidate has named itself.
+    """
     samples, shapes = _sample_fields(records, events, calls)
     snapshots: Collection[int] = {event.index for event in events if type(event) is SnapshotTaken}
     if hides_entries := _hides_entries(events, calls):  # then the service's indexes say nothing of the log
@@ -131,7 +120,13 @@ def find_layout(
         snapshots = snapshots if type(snapshots) is range else {index - 1 for index in snapshots}
     roles = _role_constants(recording)
     return FieldReading(
-        samples, shapes, snapshots, roles, hides_entries=hides_entries, begins_at_zero=begins_at_zero
+        samples,
+        shapes,
+        snapshots,
+        roles,
+        hides_entries=hides_entries,
+        begins_at_zero=begins_at_zero,
+        renames_servers=any(name != server for server, name in names.items()),
     )
 
 
@@ -232,8 +227,6 @@ class _LifeReader:
         """Note the new value of a field. If it is a variable of Raft, the write joins the present change."""
         life = self.life
         life.fields[record.path.rpartition(".")[2]] = getattr(record, "value", record)
-        if type(record) is _Renumbered:
-            life.first_id = 1
         if (variable := self._variables.get(record.path)) is None:
             return
         if variable in (Field.TERM, Field.ROLE) and self._has_acted_as_leader():
@@ -304,11 +297,12 @@ def read_lives(
     crashes_ns = {
         (each.server, each.incarnation): each.at_ns for each in events if type(each) is ServerCrashed
     }
+    first_id = first_server_id(recording, servers)
     readers: dict[tuple[int, int], _LifeReader] = {}
     for position, turn, record in records:
         key = turn.server, turn.incarnation
         if key not in readers:
-            life = Life(*key, end_ns=min(crashes_ns.get(key, end_ns), end_ns))
+            life = Life(*key, end_ns=min(crashes_ns.get(key, end_ns), end_ns), first_id=first_id)
             readers[key] = _LifeReader(life, layout, unfinished, servers)
         _read_record(readers[key], position, turn, record, events, calls)
     for reader in readers.values():

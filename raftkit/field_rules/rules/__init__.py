@@ -13,7 +13,8 @@ That is all for a rule whose certainty is ``HINT``, which only explains failures
 3. Name it in a row of ``SENTENCES`` in ``raftkit/field_rules/sentences.py``. A new row needs a Raft that breaks it, in
    ``WRONG`` in ``tests/field_rules/test_sentences.py``.
 4. Run ``make schema``, which writes those rows into the manual.
-5. If it is about a log, a save or who leads, list its kind in ``raftkit/field_rules/witnesses/__init__.py``.
+5. If it is about a log, a save or who leads, list its kind in ``raftkit/field_rules/witnesses/__init__.py``. If it
+   rests on what a reply means, list it in ``raftkit/field_rules/objections.py``.
 6. Add each safe design that looks similar to ``SAFE`` in ``tests/field_rules/test_safe_designs.py``.
 
 ``pytest tests/field_rules tests/explain/instrumented/test_breaches.py`` says which of steps 2 to 4 is missing. A rule

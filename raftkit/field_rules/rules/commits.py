@@ -46,6 +46,8 @@ def wrong_commits(history: History) -> Iterator[WrongStep]:
             for wrong in _by_leader(history, commit):
                 yield _with_committed_range(wrong, first_index, index)
             continue
+        if history.is_majority_with_leader(write, state):
+            continue  # whether both have saved the entry is for the oracle ``commit_safety``
         for wrong in _by_follower(history, commit):
             is_sure = _lasts(commit) and not _was_due_in_its_term(history, commit)
             wrong = _with_committed_range(wrong, first_index, index)

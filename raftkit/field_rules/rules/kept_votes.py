@@ -9,13 +9,18 @@ from raftkit.field_rules.recording.replay import ONE_UPDATE_NS
 from raftkit.field_rules.recording.variables import CANDIDATE, LEADER, NOBODY, Field
 from raftkit.field_rules.rule import Certainty, rule
 from raftkit.field_rules.rules.votes import CastVote, first_votes, up_to_date_outcomes
-from raftkit.field_rules.wrong_step import Flaw, Taken, WrongStep
+from raftkit.field_rules.wrong_step import Flaw, SaveTrial, Taken, WrongStep
+from raftkit.model.promise import Promise, PromiseKind
 from raftkit.trace import Persisted
 
 
 @rule(Field.TERM, Field.VOTE, certainty=Certainty.BY_ITSELF)
 def cleared_votes(history: History) -> Iterator[WrongStep]:
-    """A server that has voted does not clear its vote while it is in that term."""
+    """A server that has voted does not clear its vote while it is in that term.
+
+    Something else may prevent a second vote, such as a saved term of the vote, or a handler that grants only later
+    terms. So only a clone's second vote confirms such a step.
+    """
     votes, is_guarded = first_votes(history), _refuses_with_free_vote(history)
     for change in history.changes:
         before, after, write = change.before, change.after, change.write_of(Field.VOTE)
@@ -39,7 +44,18 @@ def cleared_votes(history: History) -> Iterator[WrongStep]:
             )
             advice = "set current_term and voted_for together, and only then persist"
         step = Taken(write, flaw=Flaw.EXACT)
-        yield WrongStep(Breach.VOTE_CLEARED, text, step, advice=advice, has_effect=False)
+        trial = _trial_of_next_save(vote, write)
+        yield WrongStep(Breach.VOTE_CLEARED, text, step, advice=advice, has_effect=False, trial=trial)
+
+
+def _trial_of_next_save(vote: CastVote, write: Write) -> SaveTrial | None:
+    """Return the question for a clone, if the server's next save still has that term and no vote."""
+    marks = write.life.emitted_between(write.at_ns, write.life.end_ns)
+    save = next((mark for mark in marks if mark.position > write.position and mark.shows(Persisted)), None)
+    if save is None or (save.state.term, save.state.vote) != (vote.term, NOBODY):
+        return None
+    promise = Promise(kind=PromiseKind.VOTE, server=write.server, term=vote.term, candidate=vote.candidate)
+    return SaveTrial(promise, save.line)
 
 
 def _is_cast_after(vote: CastVote, write: Write) -> bool:

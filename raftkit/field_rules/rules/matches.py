@@ -25,7 +25,6 @@ RESET_MATCH = Breach.MATCH_KEPT.advice
 @rule(Field.TERM, Field.LOG, Field.MATCH)
 def wrong_match(history: History) -> Iterator[WrongStep]:
     """A leader sets a match index only to an entry that the follower has."""
-    may_be_lengths = _are_one_beyond(history)
     for change in history.changes:
         if not history.leads(change.writes[-1], change.after):
             continue
@@ -36,24 +35,7 @@ def wrong_match(history: History) -> Iterator[WrongStep]:
                 is_inherited = change.after.log and change.after.log.contradicts(
                     index, change.after.term or 0
                 )
-                yield replace(wrong, may_be_safe=bool(is_inherited) or may_be_lengths)
-
-
-def _are_one_beyond(history: History) -> bool:
-    """Whether each success sets a match index to one more than its request covers, like a length with a dummy entry.
-
-    That is safe with ``match[i] > n`` in the count. With ``>=``, the rule on commits objects.
-    """
-    calls = (
-        (got.answered, index)
-        for change in history.changes
-        for write, peer, index in _new_matches(change)
-        if peer != write.server and (got := write.message_at_hand())
-    )
-    excesses = {
-        index - call.covered_index for call, index in calls if call and call.is_append and call.is_accepted
-    }
-    return excesses == {1}
+                yield replace(wrong, may_be_safe=bool(is_inherited))
 
 
 def _new_matches(change: Writes) -> Iterator[tuple[Write, int, int]]:

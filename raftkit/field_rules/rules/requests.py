@@ -22,6 +22,8 @@ from raftkit.trace.calls import PaperCall
 PREV_INDEX, PREV_TERM, ENTRIES, COMMIT = "^prev?.*index$", "^prev?.*term$", "entries$|^logs?$", "commit"
 TERM = "^(leader|candidate|current)?term$"
 """The names that these fields of a request may have."""
+_RESTS_ON = {TERM: (), COMMIT: (Field.LOG, Field.COMMIT)}
+"""The variables against which these fields are held. All others are held against the log."""
 IN_FLIGHT_NS = 10 * MS
 """A request that was built before a change may still leave this long after it."""
 _SEND_TERM = (
@@ -72,7 +74,7 @@ def _wrong_request(place: TraceMark, call: PaperCall, wrong: _WrongField, *, has
         has_effect=has_effect,
         # A heartbeat may have fields that nobody reads, and a pre-vote has a term that its sender is not in.
         may_be_safe=wrong.may_be_misread or not (has_effect and call.brought_entries and call.is_accepted),
-        rests_on=() if wrong.names == TERM else (Field.LOG,),
+        rests_on=_RESTS_ON.get(wrong.names, (Field.LOG,)),
         wrong_field=field_text(call, key),
         rule=paper.TERMS if wrong.names == TERM else None,
     )

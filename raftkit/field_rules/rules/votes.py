@@ -199,7 +199,7 @@ def _forgotten(
         text = f"{vote.text}, and changed {name} {undoing.when}, in the same term"
         return WrongStep(Breach.VOTE_CLEARED, text, Taken(undoing, flaw=Flaw.EXACT))
     if _is_never_noted(vote):
-        text = f"{vote.text}, but did not set {name} to {history.layout.vote_text(vote.candidate, place.life.first_id)}"
+        text = f"{vote.text}, but did not set {name} to {history.layout.vote_text(vote.candidate)}"
         return WrongStep(Breach.VOTE_NOT_NOTED, text, Omitted(start, (Field.VOTE,), "cand|^me$|id$"))
     return None
 

@@ -1,8 +1,9 @@
 """Decides whether a suspected violation has enough independent evidence, a *witness*, to be reported as a fact.
 
 The rules in ``field_rules/rules/`` infer the meaning of an implementation's fields. The contents of a log, the contents
-of a save, and who leads are easy to misread. For example, a compaction looks like a deletion if the log's first index
-is in a field with an unknown name. So on these subjects a rule only raises a suspicion, and a witness must confirm it:
+of a save, who leads, and what keeps a server from voting again are easy to misread. For example, a compaction looks
+like a deletion if the log's first index is in a field with an unknown name. So on these subjects a rule only raises a
+suspicion, and a witness must confirm it:
 
 - ``by_messages``: the trace shows the mistake by itself.
 - ``by_copy``: a clone of the server, started from its disk, has lost a term, a vote or an entry that it had promised.
@@ -21,9 +22,9 @@ Every addition must keep these invariants:
 5. ``is_suspicion`` alone says which steps need a witness. A new ``Breach`` about logs, saves or leaders must join
    one of the sets below, or it is reported without evidence.
 
-An unconfirmed suspicion is dropped in a passing run (``field_rules/check.py``), and is at most a hint in a failed one
-(``explain/instrumented/proof.py``). Rules on votes, terms and commits need no witness. Neither does an oracle, which
-reads only the trace, unless it misses a save: see ``raftkit/runner/judging/missed_saves.py``.
+An unconfirmed suspicion counts as a skipped check in a passing run (``field_rules/check.py``), and is at most a hint in
+a failed one (``explain/instrumented/proof.py``). Other rules on votes, terms and commits need no witness. Neither does
+an oracle, which reads only the trace, unless it misses a save: see ``raftkit/runner/judging/missed_saves.py``.
 """
 
 from raftkit.field_rules.breaches import Breach
@@ -57,6 +58,8 @@ def is_suspicion(wrong: WrongStep) -> bool:
     """Whether a step needs a witness."""
     if wrong.breach is Breach.WRONG_REQUEST:
         return wrong.step.value not in (TERM, COMMIT)
+    if wrong.breach is Breach.VOTE_CLEARED:
+        return not wrong.has_effect  # otherwise the messages show the second vote
     if wrong.breach in _OF_LEADERS:
         return wrong.led_term is not None  # otherwise it is a commit that only a leader may make
     return wrong.breach in _OF_LOGS | _OF_SAVES and wrong.delay_ns is None
@@ -76,10 +79,16 @@ class Witnesses:
         """Return in one sentence what confirms a suspicion; empty if nothing does."""
         if wrong.trial is not None:
             return self._copy.of_save(wrong, wrong.trial)
+        if wrong.breach is Breach.VOTE_CLEARED:
+            return ""
         of_leader = self._of_leader(wrong)
         if of_leader or wrong.breach in _OF_LEADERS:
             return of_leader
         return self._messages.of_log(wrong) or self._copy.of_log(wrong)
+
+    def has_cleared(self, wrong: WrongStep) -> bool:
+        """Whether a clone has shown that a suspected step loses nothing."""
+        return wrong.trial is not None and self._copy.has_cleared(wrong, wrong.trial)
 
     def _of_leader(self, wrong: WrongStep) -> str:
         server, term = wrong.at.server, wrong.led_term

@@ -283,7 +283,9 @@ class RunnerClient:
         if isinstance(answer, Result) and answer.verdict is Verdict.ERROR:
             return FieldsChecked.not_started(answer.reason)
         if isinstance(answer, Result):
-            return FieldsChecked(blind_spot=f"the checked run did not finish: {answer.reason}")
+            return FieldsChecked(
+                blind_spot=f"the checked run did not finish: {answer.reason}", has_skipped=True
+            )
         return answer
 
     def examine(self, request: RunRequest, result: Result, seconds: float = EXAMINING_SECONDS) -> Result:

@@ -132,12 +132,13 @@ class FieldsChecked(msgspec.Struct, frozen=True, tag="fields checked"):
     wrong_steps: tuple[Failure, ...] = ()
     blind_spot: str = ""
     rules: int = 0
+    has_skipped: bool = False
     could_not_start: bool = False
 
     @classmethod
     def not_started(cls, why: str) -> "FieldsChecked":
         """Return the answer for a run that has passed, and that an error of raftkit keeps from being checked."""
-        return cls(blind_spot=f"{CHECK_NOT_STARTED}: {why}", could_not_start=True)
+        return cls(blind_spot=f"{CHECK_NOT_STARTED}: {why}", has_skipped=True, could_not_start=True)
 
 
 class InternalError(msgspec.Struct, frozen=True, tag="broken"):

@@ -16,7 +16,7 @@ class RuleCheck:
         events: How many events were read.
         has_messages: Whether the oracles could read its messages.
         blind_spot: Why not all rules were checked; mostly empty.
-        skipped_checks: The oracles that could not judge all of the run.
+        skipped_checks: The checks that could not judge all of the run.
         could_not_start: Whether the program with taps has ended before its first message, unlike the one without.
         stall: What was overdue at the end, if that was sought.
         late_pauses_ns: When that time began, if it had pauses.

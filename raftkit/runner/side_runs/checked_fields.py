@@ -23,10 +23,15 @@ def check_passed(request: RunRequest, passed: Result) -> FieldsChecked:
             request, passed, ForCheck(first_trace_file=passed.trace_file), disks
         )
     except InvalidRecording:
-        return FieldsChecked(blind_spot="the recording of the fields cannot be read")
+        return FieldsChecked(blind_spot="the recording of the fields cannot be read", has_skipped=True)
     with progress.reported_by(time.monotonic_ns):  # a long check must not look like a hang
         check = check_fields(recording, events, disks)
-    return FieldsChecked(tuple(map(failure_of_step, check.steps)), check.left_out, len(check.rules))
+    return FieldsChecked(
+        wrong_steps=tuple(map(failure_of_step, check.steps)),
+        blind_spot=check.left_out,
+        rules=len(check.rules),
+        has_skipped=check.has_skipped,
+    )
 
 
 def with_sought_step(request: RunRequest, passed: Result) -> Result:

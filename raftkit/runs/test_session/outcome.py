@@ -60,8 +60,10 @@ class SessionOutcome:
             )
         has_finding = bool(self.findings and self.findings.first_runs)
         ending_of_runs = CommandEnding.of(self.ledger.known.values(), planned=len(self.ledger.plan.runs))
+        skipped_in_checks = self.findings.skipped_checks if self.findings else frozenset()
         return replace(
             ending_of_runs,
+            skipped_checks=ending_of_runs.skipped_checks | skipped_in_checks,
             fails_on_finding=self.settings.mode.fail_on_remarks and has_finding,
             side_failure=side_failure,
             excused_parts=self._excused_parts(),

@@ -50,7 +50,7 @@ def _wrongly_refused(history: History, reply: Reply) -> WrongStep | None:
     is_vote_of_earlier_term = vote_write is not None and vote_write.state.term != state.term
     # A candidate writes the same vote in each election, and the recorder sees no change. So only followers count.
     if term_write and is_vote_of_earlier_term and state.role == FOLLOWER:
-        value = history.layout.vote_text(state.vote, life.first_id)
+        value = history.layout.vote_text(state.vote)
         text = f"{did}: {history.name(Field.VOTE)} is still {value} from an earlier term"
         return WrongStep(Breach.VOTE_NOT_CLEARED, text, Omitted(term_write, (Field.VOTE,), _CLEARS), ONCE_NS)
     return None

@@ -47,8 +47,6 @@ def _write_by(life: Life, statement: Statement) -> Write | None:
 def _change(write: Write) -> str:
     """Say how a write has changed its variable: ``3 → 4``, ``length 5 → 2``, or ``[1]: 7 → 8`` for one server."""
     old, new, first_id = write.old, write.new, write.life.first_id
-    if first_id and write.variable is Field.VOTE:
-        old, new = old + first_id, new + first_id
     if isinstance(new, Entries):
         return f"length {len(old) if isinstance(old, Entries) else 0} → {len(new)}"
     if not isinstance(new, dict) and write is write.life.writes[write.variable][0]:

@@ -7,31 +7,39 @@ from raftkit.explain.wrong_steps import failure_of_step
 from raftkit.field_rules.check import check_fields, find_reported_step
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.records import Recording
-from raftkit.model import Failure
+from raftkit.model import STATE_INVARIANTS, Failure
+from raftkit.runner.gotest.rule_findings import RuleCheck
 from raftkit.runner.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.trace import Event, TestEnded
 from raftkit.trace.run_history import RunHistory
+
+SKIPPED_FIELDS = frozenset({STATE_INVARIANTS})
 
 
 def find_wrong_steps(
     written: WrittenTrace,
     events: Sequence[Event],
     recording_until: Callable[[int], Recording | None],
-) -> tuple[list[Failure], str, int]:
-    """Return the first wrong step of each kind, why some rules were left out, and how many were not."""
+) -> RuleCheck:
+    """Return the first wrong step of each kind, and how much the rules have checked."""
     recording, seen = recording_until(written.checked_lines), _checked_events(written, events)
-    if recording is None:  # a group that begins late has none
-        return (
-            [],
-            "" if written.checked_lines < written.lines - 1 else "the run left no recording of Raft's fields",
-            0,
+    if recording is None:
+        if written.checked_lines < written.lines - 1:
+            return RuleCheck()  # a group that begins late has none
+        return RuleCheck(
+            blind_spot="the run left no recording of Raft's fields", skipped_checks=SKIPPED_FIELDS
         )
     check = check_fields(recording, seen, written.copies(seen))
     steps = [
         replace(each, evidence=replace(each.any_evidence, checked_until_ns=seen[-1].at_ns))
         for each in map(failure_of_step, check.steps)
     ]
-    return steps, check.left_out, len(check.rules)
+    return RuleCheck(
+        wrong_steps=tuple(steps),
+        rules=len(check.rules),
+        blind_spot=check.left_out,
+        skipped_checks=SKIPPED_FIELDS if check.has_skipped else frozenset(),
+    )
 
 
 def has_step(

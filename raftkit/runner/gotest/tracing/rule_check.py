@@ -11,7 +11,7 @@ from raftkit.runner.gotest.check_names import all_checks
 from raftkit.runner.gotest.process import ProcessResult
 from raftkit.runner.gotest.rule_findings import RuleCheck
 from raftkit.runner.gotest.tracing.copies import Rerun
-from raftkit.runner.gotest.tracing.field_check import find_wrong_steps
+from raftkit.runner.gotest.tracing.field_check import SKIPPED_FIELDS, find_wrong_steps
 from raftkit.runner.gotest.tracing.recordings import recording_of
 from raftkit.runner.gotest.tracing.stalls import find_stall, has_late_pause
 from raftkit.runner.gotest.tracing.tap_reader import NoTrace, TapReader
@@ -65,7 +65,7 @@ def _check(
         check,
         events=judged.lines - judged.log_lines,
         has_messages=judged.has_read_messages or bool(judged.objection),
-        skipped_checks=judged.skipped_checks,
+        skipped_checks=judged.skipped_checks | check.skipped_checks,
     )
     if objection := judged.objection:
         evidence = replace(objection.failure.any_evidence, rule_broken_ns=objection.at_ns)
@@ -87,23 +87,26 @@ def _with_fields(
         return run.judge_groups(), RuleCheck()
     if not sources:
         why = "the lab does not compile with the code that raftkit adds to record fields"
-        return run.judge_groups(), RuleCheck(blind_spot=why)
-    judged, steps, blind_spot, most_rules = [], [], "", 0
+        return run.judge_groups(), RuleCheck(blind_spot=why, skipped_checks=SKIPPED_FIELDS)
+    judged: list[WrittenTrace] = []
+    checks: list[RuleCheck] = []
     for group in run.layout.groups:
         events: list[Event] = []
         written = run.judge_group(group, events)
-        found, left_out, rules = find_wrong_steps(
+        check = find_wrong_steps(
             written,
             as_stored(events),
             partial(recording_of, reader.raft, sources, written),
         )
         judged.append(written)
-        steps += found
-        blind_spot = blind_spot or left_out
-        most_rules = max(most_rules, rules)
+        checks.append(check)
+    steps = [step for check in checks for step in check.wrong_steps]
     firsts: dict[str, Failure] = {}
     for step in sorted(steps, key=lambda each: each.any_evidence.rule_broken_ns or 0):
         firsts.setdefault(step.variant, step)
     return worst_of(judged), RuleCheck(
-        wrong_steps=tuple(firsts.values()), rules=most_rules, blind_spot=blind_spot
+        wrong_steps=tuple(firsts.values()),
+        rules=max(check.rules for check in checks),
+        blind_spot=next((check.blind_spot for check in checks if check.blind_spot), ""),
+        skipped_checks=frozenset().union(*(check.skipped_checks for check in checks)),
     )

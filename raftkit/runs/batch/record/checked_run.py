@@ -21,7 +21,7 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         rules: How many rules on fields have judged it.
         has_messages: Whether the oracles have judged its messages. In a suite, they do that in the first run.
         blind_spot: Why not all rules could be checked; mostly empty.
-        skipped_checks: The oracles that could not judge all of it, sorted.
+        skipped_checks: The checks that could not judge all of it, sorted.
         could_not_start: Whether an error of raftkit is that reason, and nothing was checked.
         turn: The row of ``hunt_shares.py`` that has paid for it, and ``work`` how much.
         crash_test: The test of raftkit's own that it has run instead; see ``crash_tests.py``.

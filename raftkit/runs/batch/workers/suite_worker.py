@@ -8,7 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from raftkit.errors import ContractError
-from raftkit.model import Result
+from raftkit.model import STATE_INVARIANTS, Result
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.conditions import Conditions
@@ -73,6 +73,7 @@ class SuiteWorker:
             wrong_steps=tuple(map(FailureSignature.of, check.wrong_steps)),
             rules=check.rules,
             blind_spot=check.blind_spot,
+            skipped_checks=(STATE_INVARIANTS,) if check.has_skipped else (),
             could_not_start=check.could_not_start,
             wall_seconds=round(time.monotonic() - began, 6),
         )
