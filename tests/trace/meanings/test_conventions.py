@@ -62,9 +62,9 @@ def test_a_correct_raft_in_python_has_no_failure_and_no_finding(tmp_path, conven
 @pytest.mark.parametrize("conventions", WITH_BUGS, ids=str)
 @pytest.mark.parametrize("bug", BUGS)
 def test_a_mutant_in_python_is_convicted_or_the_last_line_has_a_skipped_check(
-    tmp_path, bug, conventions, record_property
+    tmp_path, bug, conventions, request
 ):
     outcome = outcome_of_mutant(write_python(tmp_path, conventions, bug), tmp_path, BUGS[bug])
-    record_property("outcome", outcome)
+    request.node.user_properties.append(("outcome", outcome))
     if conventions == PLAIN:
         assert outcome != "skipped"
