@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 MOST_LINES = 20
 """The most operations shown of a counter-example: the last ones, including the impossible one."""
 LONGEST_FIELDS = 200
-"""Characters of the list of ignored fields."""
+"""Characters of the list of fields that leave the verdict open."""
 
 
 def linearizable(
@@ -50,12 +50,21 @@ def linearizable(
     judged += f" on {pluralize(keys, 'key')}"
     if history.torn:
         print_text(f"The file's last {history.torn}, so it was ignored.")
-    if history.ignored:
-        fields = shorten(sanitize_line(", ".join(history.ignored)), LONGEST_FIELDS)
-        print_text(
-            f"These fields were ignored: {fields}. If they change what an operation does, the result may be wrong."
-        )
     if result.finding is HistoryVerdict.LINEARIZABLE:
+        if fields := history.deciding_fields():
+            names = shorten(sanitize_line(", ".join(fields)), LONGEST_FIELDS)
+            print_text(f"Unknown: {judged}. The verdict may depend on what these fields mean: {names}.")
+            print_text(
+                "  try: remove these fields. Leave out each operation that did not happen, and the return of each "
+                "whose outcome is unknown"
+            )
+            return Exit.FAULT
+        if history.torn:
+            print_text(
+                f"Unknown: {judged}. They are linearizable, but the ignored line may contain a violation."
+            )
+            print_text("  try: complete that line, or remove it")
+            return Exit.FAULT
         print_text(f"Linearizable: {judged}.")
         return Exit.PASSED
     if result.counterexample is None:

@@ -167,11 +167,13 @@ def test_a_register_may_hold_something_from_the_start(
 
 
 def test_a_last_line_that_was_cut(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """In Jepsen's form an answer is missing, which is judged; an operation that is missing may have explained the rest."""
+    """The missing line may be a violation. If it is a whole operation, it may also explain the rest."""
     file = tmp_path / "h"
     file.write_text(JEPSEN.rstrip()[:-30])
-    assert linearizable(str(file)) == 0
+    assert linearizable(str(file)) == 3
     assert "last line (9) is not complete, so it was ignored" in capsys.readouterr().out
+    file.write_text(KEYED.replace("[5 2]}", "[5 1]}") + "{:process 0, :ty")
+    assert linearizable(str(file)) == 1
     file.write_text(STALE + '{"client": 3, "call": 350, "ret')
     assert linearizable(str(file)) == 3
     assert "the ignored line may contain a missing operation" in capsys.readouterr().out
@@ -235,18 +237,18 @@ def test_what_is_no_history_is_refused_with_its_place(
     [
         (FRESH.replace('"call": 200', '"status": "failed", "call": 200'), "status"),
         (FRESH.replace('"op": "put"', '"op": "put", "ttl": 5, "expected": 1'), "expected of put, ttl"),
-        (FRESH.replace("1]}", '1], "output": false}'), "output of put"),
-        (TABLE.replace("output\n", "output,table\n").replace("TRUE", "TRUE,t"), "table"),
+        (FRESH.replace('"2"}}', '"2"}, "output": false}'), "output"),
+        (TABLE.replace("output\n", "output,table\n").replace("x,2,,", "x,2,,,t"), "table"),
         (KEYED.replace(":f :write", ":f :write, :table 2"), ":table"),
     ],
 )
-def test_no_field_is_ignored_silently(
+def test_a_field_that_could_change_the_verdict_is_named(
     text: str, fields: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Histories without such fields get no such line: see the first test."""
     (tmp_path / "h").write_text(text)
-    linearizable(str(tmp_path / "h"))
-    assert capsys.readouterr().out.startswith(f"These fields were ignored: {fields}. ")
+    assert linearizable(str(tmp_path / "h")) == 3
+    assert f"what these fields mean: {fields}.\n" in capsys.readouterr().out
 
 
 @pytest.mark.slow

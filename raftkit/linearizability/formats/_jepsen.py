@@ -74,7 +74,6 @@ def read_jepsen(found: JepsenEvents, file: str) -> Reading:
         requests=requests,
         moment_name=lambda number: seconds(times[int(number)]) if number in times else f"{unit} {number}",
         torn=found.torn,
-        ignored=found.ignored,
     )
 
 
@@ -144,6 +143,7 @@ def _request(call: JepsenEvent, end: JepsenEvent | None, has_pairs: bool, quoted
         returned=end.number if end else None,
         outcome=outcome,
         answer=answer,
+        fields=tuple(dict(call.fields + (end.fields if end else ())).items()),
     )
 
 

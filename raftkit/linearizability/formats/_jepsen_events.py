@@ -10,7 +10,15 @@ from sys import intern
 from typing import Any
 
 from raftkit.linearizability.formats._edn import EdnError, read_edn
-from raftkit.linearizability.formats._requests import HistoryError, check_count, kind_of, lines_of, show_value
+from raftkit.linearizability.formats._marks import extra_fields
+from raftkit.linearizability.formats._requests import (
+    Fields,
+    HistoryError,
+    check_count,
+    kind_of,
+    lines_of,
+    show_value,
+)
 
 NO_KEY: Any = object()
 """The key of an event without ``:key``; ``nil`` is a key like any other."""
@@ -23,10 +31,7 @@ _LOG_EVENT = re.compile(
 )
 """What ``jepsen.util/op->str`` writes, perhaps behind a logger's prefix. The rest is the function, value and error."""
 _LIKE_LOG_EVENT = re.compile(r"\d[ \t]++:(?:invoke|ok|fail|info)[ \t]++:")
-_KNOWN_FIELDS = frozenset(
-    ("process", "type", "f", "key", "value", "time", "index", "error", "exception", "node")
-)
-"""Those from ``time`` on only describe an event."""
+_KNOWN_FIELDS = frozenset(("process", "type", "f", "key", "value", "time"))
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,6 +45,7 @@ class JepsenEvent:
     value: Any
     key: Any = NO_KEY
     time: Any = None
+    fields: Fields = ()
 
 
 @dataclass(slots=True, kw_only=True)
@@ -49,13 +55,11 @@ class JepsenEvents:
     Attributes:
         unit: What their numbers count.
         torn: Says which last line is incomplete; empty when the file is whole.
-        ignored: Their fields that were not read.
     """
 
     unit: str
     events: list[JepsenEvent] = field(default_factory=list)
     torn: str = ""
-    ignored: set[str] = field(default_factory=set)
 
 
 def is_edn(text: str) -> bool:
@@ -84,8 +88,12 @@ def edn_events(text: str, file: str) -> JepsenEvents:
             if _is_of_a_client(fields, f"{file}: event {number}"):
                 kind, function = show_value(fields.get("type")), show_value(fields.get("f"))
                 value, key, time = fields.get("value"), fields.get("key", NO_KEY), fields.get("time")
-                found.events.append(JepsenEvent(number, fields["process"], kind, function, value, key, time))
-                found.ignored.update(f":{name}" for name in fields.keys() - _KNOWN_FIELDS)
+                extra = extra_fields(
+                    (f":{name}", fields[name]) for name in fields if name not in _KNOWN_FIELDS
+                )
+                found.events.append(
+                    JepsenEvent(number, fields["process"], kind, function, value, key, time, extra)
+                )
                 check_count(len(found.events) // 2, file)
     except EdnError as error:
         line = text.count("\n", 0, error.place) + 1
@@ -136,6 +144,14 @@ def _log_event(match: re.Match[str], number: int) -> JepsenEvent | None:
         function, value = next(values), next(values)
     except (EdnError, StopIteration):
         return None
+    # Jepsen puts a tab before each column, and the error is the fifth.
+    error = "".join(match["rest"].split("\t", 3)[3:]).strip()
+    fields = ((":error", error),) if error else ()
     return JepsenEvent(
-        number, int(match["process"]), intern(match["type"]), intern(show_value(function)), value
+        number,
+        int(match["process"]),
+        intern(match["type"]),
+        intern(show_value(function)),
+        value,
+        fields=fields,
     )

@@ -31,6 +31,9 @@ _VALUES = {Kind.GET: 0, Kind.PUT: 1, Kind.APPEND: 1, Kind.COMPARE_AND_SET: 2}
 _TAKES = ("at most a key", "a value, or a key and a value", "two values, or a key and two values")
 """The same in words."""
 
+Fields = tuple[tuple[str, str], ...]
+"""Names with their values, such as ``(("ok", "false"),)``."""
+
 
 class HistoryError(RaftkitError):
     """A file holds no history that can be judged; its text names the file and the place."""
@@ -44,6 +47,9 @@ class FileOperation:
         called: Its time, or its place among the events.
         returned: The same for its return; None when there was none.
         answer: What it returned, as the file says it.
+        fields: Its other fields, which may say that it failed.
+        doubts: The names of the fields that leave its outcome open.
+        readings: What it may then stand for; see ``_doubts.py``.
     """
 
     client: int | str
@@ -52,6 +58,9 @@ class FileOperation:
     returned: int | float | None
     outcome: Outcome
     answer: Any = None
+    fields: Fields = ()
+    doubts: tuple[str, ...] = ()
+    readings: tuple["FileOperation", ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -61,14 +70,12 @@ class Reading:
     Attributes:
         moment_name: Returns what the file calls a request's moment.
         torn: Says which last line is incomplete; empty when the file is whole.
-        ignored: Fields that were not read, and that might change the meaning of an operation.
         texts: The values such as "1.0" that the file marks as texts.
     """
 
     requests: list[FileOperation]
     moment_name: Callable[[int | float], str]
     torn: str
-    ignored: set[str]
     texts: frozenset[str] = frozenset()
 
 
@@ -118,6 +125,8 @@ def parse_action(words: Sequence[Any]) -> Action:
 def parse_answer(kind: Kind, answer: Any, *, is_list: bool) -> Result:
     """Return what an operation that succeeded answered, as the model gives it."""
     match kind:
+        case Kind.GET if is_list and answer and not isinstance(answer, list | tuple):
+            return (show_value(answer),)
         case Kind.GET if is_list:
             return tuple(sys.intern(show_value(item)) for item in answer or ())  # each read repeats the items
         case Kind.GET:
@@ -133,6 +142,6 @@ def show_value(value: Any) -> str:
     if isinstance(value, str):
         return value
     try:
-        return "" if value is None else msgspec.json.encode(value).decode()
+        return "" if value is None or value is msgspec.UNSET else msgspec.json.encode(value).decode()
     except (TypeError, ValueError):  # JSON has no map with a list as a key, and no half of a surrogate pair
         return ascii(value)

@@ -17,9 +17,11 @@ from typing import Any
 import msgspec
 
 from raftkit.linearizability._history import Action, Kind, Outcome
+from raftkit.linearizability.formats._marks import FAILURES, extra_fields, output_fields, read_mark
 from raftkit.linearizability.formats._requests import (
     DEEPEST,
     TOO_DEEP,
+    Fields,
     FileOperation,
     HistoryError,
     Reading,
@@ -95,17 +97,15 @@ def read_rows(text: str, file: str) -> Reading:
         found = _lines(text, file, torn)
     clock = _Clock()
     requests: list[FileOperation] = []
-    ignored: set[str] = set()
     for where, fields in found:
-        requests.append(_request(_row(fields, where), clock, where, ignored))
-        ignored.update(name for name in fields.keys() - _FIELDS if fields[name] is not None)
+        row = _row(fields, where)
+        extra = extra_fields(field for field in fields.items() if field[0] not in _FIELDS)
+        requests.append(_request(row, extra, clock, where))
         check_count(len(requests), file)
     texts = frozenset(
         () if is_table(text) else re.findall(r'"(-?[0-9]+\.0+)"', text)
     )  # a table may quote any cell
-    return Reading(
-        requests=requests, moment_name=clock.name, torn="".join(torn), ignored=ignored, texts=texts
-    )
+    return Reading(requests=requests, moment_name=clock.name, torn="".join(torn), texts=texts)
 
 
 # -- three ways to write rows ------------------------------------------------------
@@ -289,36 +289,48 @@ def _nanoseconds(date: re.Match[str]) -> int:
     return int(whole.timestamp()) * 10**9 + int((date[2] or "")[:9].ljust(9, "0"))
 
 
-def _request(row: _Row, clock: _Clock, where: str, ignored: set[str]) -> FileOperation:
+def _request(row: _Row, extra: Fields, clock: _Clock, where: str) -> FileOperation:
     call, end = clock.read(row.call, where), None if row.return_ is None else clock.read(row.return_, where)
     try:
-        action = _action(row, ignored)
+        action, unused = _action(row)
     except ValueError as error:
         raise HistoryError(f"{where}: {error}") from None
     if end is not None and end < call:
         raise HistoryError(f"{where}: the operation returns at {row.return_}, before its call at {row.call}")
-    output = row.output
-    if end is not None:
-        if action.kind is Kind.GET and output is msgspec.UNSET:
+    answer, in_output = _answer(action, row.output)
+    fields = extra + unused + in_output
+    has_failed = any(read_mark(*field) in FAILURES for field in fields)
+    if end is not None and not has_failed:
+        is_in_value = bool(row.value) and not show_value(answer)
+        if action.kind is Kind.GET and (answer is msgspec.UNSET or is_in_value):
             raise HistoryError(f"{where}: this read has no output")
-        if action.kind is Kind.COMPARE_AND_SET:
-            output = _BOOLEANS.get(output.strip().lower()) if isinstance(output, str) else output
-            if not isinstance(output, bool):
-                raise HistoryError(f"{where}: the output of a compare-and-set must be true or false")
-    if action.kind in (Kind.PUT, Kind.APPEND) and output not in (msgspec.UNSET, None, ""):
-        ignored.add(f"output of {action.kind}")
+        if action.kind is Kind.COMPARE_AND_SET and answer is None:
+            raise HistoryError(f"{where}: the output of a compare-and-set must be true or false")
     return FileOperation(
         client=f"{row.client:.15g}" if isinstance(row.client, float) else row.client,  # pandas writes 3.0
         action=action,
         called=call,
         returned=end,
         outcome=Outcome.INFO if end is None else Outcome.OK,
-        answer=output,
+        answer=answer,
+        fields=fields,
     )
 
 
-def _action(row: _Row, ignored: set[str]) -> Action:
-    """Read the input, from a list or from named fields. Note the fields that it does not use."""
+def _answer(action: Action, output: Any) -> tuple[Any, Fields]:
+    """Split an output into the operation's answer, and the fields that may say that it failed."""
+    if action.kind is Kind.GET:
+        return output, ()  # only the whole history shows whether this is a value
+    text = show_value(output)
+    if action.kind is Kind.COMPARE_AND_SET and text.strip().lower() in _BOOLEANS:
+        return _BOOLEANS[text.strip().lower()], ()
+    is_echo = text == action.value and not isinstance(output, bool)
+    return None, output_fields(output) if text and not is_echo else ()
+
+
+def _action(row: _Row) -> tuple[Action, Fields]:
+    """Read the input, from a list or from named fields. Also return the fields that it does not use."""
+    unused: Fields = ()
     names = {name: value for name in _NAMES if (value := getattr(row, name)) is not msgspec.UNSET}
     if isinstance(row.input, list):
         action = parse_action(row.input)
@@ -332,16 +344,17 @@ def _action(row: _Row, ignored: set[str]) -> Action:
             raise ValueError(f"{named['op']} needs {missing[0]!r}")
         key = [named["key"]] if "key" in named else []
         action = parse_action([named.get("op"), *key, *(named[name] for name in needed)])
-        ignored.update(name for name in (row.input or ()) if name not in _NAMES)
+        unused = extra_fields(field for field in (row.input or {}).items() if field[0] not in _NAMES)
         names = named | names
     if show_value(names.get("key", action.key)) != action.key:
         raise ValueError(
             f"this operation has two keys: {short_repr(names['key'])} and {short_repr(action.key)}"
         )
     for name in ("value", "expected"):
-        if show_value(names.get(name)) not in ("", getattr(action, name)):
-            ignored.add(f"{name} of {action.kind}")
-    return action
+        value = show_value(names.get(name))
+        if value not in ("", getattr(action, name)) and value != show_value(row.output):
+            unused += ((f"{name} of {action.kind}", value),)
+    return action, unused
 
 
 def _needed(kind: Kind) -> tuple[str, ...]:
