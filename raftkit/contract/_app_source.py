@@ -21,9 +21,14 @@ TRANSPORTS = {
     **dict.fromkeys(("flask", "fastapi", "starlette", "uvicorn", "aiohttp", "http.server"), "HTTP"),
 }
 """What an app speaks that imports one of these."""
+_OPENS_PORT_IN_ASYNCIO = re.compile(r"(?<!\bself)\.(?:start_server|create_server|create_datagram_endpoint)\(")
 OPENS_PORT = re.compile(
     r"\.(?:listen|recvfrom|start_server|create_server|create_datagram_endpoint)\(|\.bind\(\(|(?:TCP|UDP)Server\b"
 )
+_SOCKET_MODULES = frozenset(
+    {"socket", "socketserver", "asyncore", "zmq", "trio", "anyio", "gevent", "eventlet", "twisted", "tornado"}
+)
+"""Without one of these, a call such as ``mailbox.listen()`` is a method of the project's own."""
 _CLUSTER_SIZE = re.compile(r"^[ \t]+cluster_size(?: *: *int)? *= *(\d{1,3})\b", re.MULTILINE)
 _SAVES = re.compile(r"^[ \t]+saves(?: *:[^=\n]+)? *= *(True|False)\b", re.MULTILINE)
 
@@ -70,4 +75,11 @@ def transports_in(texts: list[str]) -> list[str]:
     """Return the names of the transports that these source files use, such as ``gRPC``."""
     imported = {name for text in texts for name in imported_names(text)}
     found = list(dict.fromkeys(transport for name, transport in TRANSPORTS.items() if name in imported))
-    return found or ["sockets"] * any(map(OPENS_PORT.search, texts))
+    if found:
+        return found
+    if imported & _SOCKET_MODULES:
+        opens_port = any(map(OPENS_PORT.search, texts))
+    else:
+        # Many programs use asyncio for its tasks alone.
+        opens_port = "asyncio" in imported and any(map(_OPENS_PORT_IN_ASYNCIO.search, texts))
+    return ["sockets"] if opens_port else []

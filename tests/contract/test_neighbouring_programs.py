@@ -63,3 +63,19 @@ def test_a_file_that_is_linked_with_the_raft_counts(tmp_path, transport, server_
     write(tmp_path, files)
 
     assert f"a Raft with {transport}, which" in app_without_adapter(tmp_path).message
+
+
+@pytest.mark.parametrize(
+    ("code", "has_sockets"),
+    [
+        ("mailbox.listen()", False),
+        ("class FakeTCPServer: pass", False),
+        ("import asyncio\nmailbox.listen()\nself.start_server()", False),
+        ("import asyncio\nasyncio.start_server(serve)", True),
+        ("from socketserver import TCPServer", True),
+    ],
+)
+def test_only_a_project_with_a_network_module_has_sockets(tmp_path, code, has_sockets):
+    write(tmp_path, {"node.py": APP_RAFT, "rpc.py": code})
+
+    assert (app_without_adapter(tmp_path) is not None) == has_sockets
