@@ -23,7 +23,7 @@ from raftkit.commands.new_app_adapter._watched_run import AppError, WatchedRun
 from raftkit.contract import APP_ADAPTER_FILE, WATCHING_ADAPTER_FILE
 from raftkit.contract.app_adapter import FIRST_PORT
 from raftkit.errors import ContractError
-from raftkit.model import Failure, Limits, OracleSet, RunMode
+from raftkit.model import Failure, Limits, OracleSet, RunMode, Verdict
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.conditions import Conditions
@@ -379,6 +379,13 @@ class AdapterTrial:
             try:
                 result = self._child.run(request, RunInfo(part="trial", title="", servers=servers))
                 failure = result.failure
+                if (
+                    failure
+                    and result.verdict is Verdict.ERROR
+                    and failure.kind not in (*_NO_RESULT, *_TOO_SLOW)
+                ):
+                    # Without isolation, raftkit's own error has the name of its exception.
+                    failure = replace(failure, kind="HarnessFault")
             except ContractError as error:
                 mistake = error
             events: list[Event] = []

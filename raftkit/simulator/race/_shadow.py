@@ -19,6 +19,7 @@ from raftkit.simulator._code_locations import running
 from raftkit.simulator.race._access import Access, Race, Variables
 from raftkit.simulator.race._attribute_kinds import DATA, LOOKS, AttributeKindTable
 from raftkit.simulator.race._clocks import HappensBefore, ThreadClock
+from raftkit.support.own_errors import observer
 
 _CONTENT = ""
 """Stands for an attribute's name where the contents of a container are meant."""
@@ -98,6 +99,7 @@ class Shadow:
             self._write(obj, _CONTENT, site)
         return obj
 
+    @observer
     def copy(self, obj: Any, site: int) -> Any:
         """All of an object is about to be read, by a library that encodes it; of long lists the newest items are."""
         todo: deque[Any] = deque([obj])

@@ -10,8 +10,9 @@ from typing import IO
 
 from raftkit.errors import RunFailed
 from raftkit.model import Limits, Verdict
-from raftkit.support.processes.abnormal_exit import killed
+from raftkit.support.processes.abnormal_exit import broken, killed
 from raftkit.support.text import describe_exit_code
+from raftkit.worlds.go._shared_modules import DRIVER_MODULE, RECORDER
 from raftkit.worlds.sandbox import CrashOutput, struck
 
 READ_BYTES = 1 << 19
@@ -24,6 +25,8 @@ _GOROUTINE = re.compile(
     r"^(?P<killed>killed )?goroutine \d+ (?:gp=\S+ m=\S+ (?:mp=\S+ )?)?\[(?P<state>[^\]]*)\]:$", re.MULTILINE
 )
 _FRAME = re.compile(r"^(?P<function>\S.*)\n\t(?P<place>\S.*?:\d+)(?: \+0x\S+)?(?: fp=.*)?$", re.MULTILINE)
+_OBSERVERS = (f"{RECORDER}.", f"{DRIVER_MODULE}.view(")
+"""The functions that read a lab's fields and messages for raftkit; see ``raftkit/support/own_errors.py``."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +58,7 @@ class CrashDump:
         place: File and line of the student's own function, innermost; or empty.
         stack: The student's own frames of that goroutine; when there are none, what was written.
         first_clerk: The number of the first machine that is a clerk, if there is one.
+        own_panic: The goroutine's whole stack if raftkit's own code has panicked; else empty.
     """
 
     server: int | None
@@ -62,6 +66,7 @@ class CrashDump:
     place: str
     stack: str
     first_clerk: int | None = None
+    own_panic: str = ""
 
     @property
     def whose(self) -> str:
@@ -95,7 +100,19 @@ def read_dump(file: IO[bytes], root: Path) -> CrashDump:
         place=first.place if first else "",
         stack=first.stack if first else text.strip()[:LONGEST_TEXT],
         first_clerk=int(clerks[1]) if clerks else None,
+        own_panic=_stack_in_observer(text, root) if what and what[0].startswith("panic: ") else "",
     )
+
+
+def _stack_in_observer(text: str, root: Path) -> str:
+    """Return the stack of the running goroutine if an observer is further inside than any of the student's code."""
+    for _, block in _goroutines(text)[:1]:
+        for frame in _FRAME.finditer(block):
+            if _is_own(frame, root, isfile):
+                break
+            if frame["function"].startswith(_OBSERVERS):
+                return block.strip()[:LONGEST_TEXT]
+    return ""
 
 
 def own_goroutines(text: str, root: Path) -> Iterator[Goroutine]:
@@ -140,6 +157,8 @@ def died(code: int, dump: CrashDump, limits: Limits) -> RunFailed:
     if "out of memory" in dump.what or "cannot allocate memory" in dump.what:
         error = struck("memory", limits, limits.memory_bytes, dump.words)
         return RunFailed(replace(error.failure, observed=dump.what), error.verdict)
+    if dump.own_panic:
+        return broken(f"{dump.what}\n{dump.own_panic}", dump.words)
     if dump.what.startswith("panic: "):
         kind, summary = "Panic", f"{dump.whose} panicked: {dump.what.removeprefix('panic: ')}"
     elif dump.what:

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from raftkit.simulator import BaseLock, Task
+from raftkit.support.own_errors import observer
 from raftkit.worlds.inline._tracebacks import clip, encodable, short_path, stack_of
 from raftkit.worlds.messages import LockHeld
 
@@ -19,6 +20,7 @@ LONG_NS = 10_000_000
 """The wait for a lock that is reported. A reply on a reliable network takes a tenth of it."""
 
 
+@observer
 def report_lock_over_call(server: "Server", over: str, since_ns: int) -> None:
     """Report the locks that the running task has held during a call, once for each place in the code.
 

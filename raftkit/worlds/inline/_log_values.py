@@ -14,6 +14,7 @@ from typing import Any
 import msgspec
 
 from raftkit.model.log_topics import LONGEST_VALUE, MOST_ITEMS
+from raftkit.support.own_errors import observer
 from raftkit.support.paths import is_harness_frame
 from raftkit.worlds.inline._tracebacks import presentable, safe_repr, safe_str, type_name
 
@@ -25,6 +26,7 @@ _MOST_FRAMES = 20
 _BRACKETS: dict[type, str] = {list: "[{}]", tuple: "({})", set: "{{{}}}", deque: "deque([{}])"}
 
 
+@observer
 def plain_fields(fields: dict[str, Any]) -> tuple[dict[str, Any], dict[str, str]]:
     """Return the fields as plain data, and the texts of those that are more than a number or a string."""
     plain, shown = {}, {}

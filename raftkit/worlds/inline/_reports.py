@@ -8,6 +8,7 @@ from raftkit.errors import ContractError
 from raftkit.model import Verdict
 from raftkit.simulator import BaseLock, Kernel, Refused, Task
 from raftkit.simulator.race import Race
+from raftkit.support.own_errors import observer
 from raftkit.worlds.inline._persister import DiskError
 from raftkit.worlds.inline._race_report import describe_race
 from raftkit.worlds.inline._stores_in_c import store_in_c
@@ -111,6 +112,7 @@ def report_out_of_shape(
     )
 
 
+@observer
 def report_race(server: "Server", race: Race) -> None:
     """Report a server's first data race to the harness."""
     if not server.cut and not server.raced:

@@ -11,6 +11,7 @@ from typing import Any
 
 import msgspec
 
+from raftkit.support.own_errors import observer
 from raftkit.trace.messages import (
     MessageKind,
     field,
@@ -56,6 +57,7 @@ def kind_of_request(title: str, view: Any) -> MessageKind | None:
     return MessageKind.REQUEST_VOTE if names_a_vote(title) and "req" in title.lower() else None
 
 
+@observer
 def packed_view(view: Any) -> bytes:
     """Return a view as MessagePack, which lacks some of JSON's numbers and texts."""
     try:
@@ -64,6 +66,7 @@ def packed_view(view: Any) -> bytes:
         return _encode("(cannot be shown)")
 
 
+@observer
 def request_view(fields: Any, sender: int, depth: int = 0) -> Any:
     """Return the view of a request. An app may call its sender "node2", where raftkit says 1."""
     if type(fields) is not dict or depth > DEEPEST:

@@ -22,6 +22,7 @@ from typing import Any
 from raftkit.model import MS, Verdict
 from raftkit.model.log_topics import WATCH_TOPIC
 from raftkit.simulator import Refused, Task
+from raftkit.support.own_errors import observer
 from raftkit.trace.messages import MessageKind, number
 from raftkit.worlds.inline._calls import spawn
 from raftkit.worlds.inline._tracebacks import describe_error, first_in_group, presentable
@@ -83,6 +84,7 @@ class _WatchedState(AppState):
         # The tests want terms from 1, and a request may say 0.
         return (0, False) if self._led_term is None else (self._led_term + 1, True)
 
+    @observer
     def on_sent(self, target: int, title: str, view: Any) -> None:
         if type(view) is dict and number(view, "term") is None:  # it may lie in an envelope
             view = next((inner for inner in view.values() if number(inner, "term") is not None), view)
@@ -157,6 +159,7 @@ class WatchedServer(AppServer):
             self._noted.add((kind, subject))
             self._note(kind, subject)
 
+    @observer
     def look(self, occasion: str, term: int | None = None, commit: int | None = None) -> None:
         """Write the variables that have changed, and then the occasion."""
         # Later, the functions that run have messages in their variables, which a test would not find at its start.

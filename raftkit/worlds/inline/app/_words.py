@@ -82,4 +82,6 @@ def attributes_of(value: Any) -> dict[str, Any]:
     """Return what an object has in its dictionary and its slots."""
     slots = (name for base in type(value).__mro__ for name in vars(base).get("__slots__", ()))
     in_slots = {name: getattr(value, name, None) for name in slots if not name.startswith("__")}
-    return {**in_slots, **vars(value)} if type(value).__dictoffset__ else in_slots
+    # Some classes in C have room for a dictionary, but no attribute __dict__.
+    in_dictionary = getattr(value, "__dict__", {}) if type(value).__dictoffset__ else {}
+    return {**in_slots, **in_dictionary}

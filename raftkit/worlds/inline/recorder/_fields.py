@@ -14,6 +14,7 @@ from typing import Any
 
 from raftkit.field_rules.recording.records import Changed, EntriesChanged, TimeKind, TimeValue
 from raftkit.model import SECOND
+from raftkit.support.own_errors import observer
 from raftkit.worlds.inline._tracebacks import presentable
 
 DEEPEST = 4
@@ -202,6 +203,7 @@ class FieldScanner:
         self._may_change_entries = True
         self._changes: list[tuple[Any, ...]] = []
 
+    @observer
     def scan(self, server: Any, written: tuple[str, ...] | None) -> list[tuple[Any, ...]]:
         """Return each change as the type of its record, followed by the record's fields without the stack.
 

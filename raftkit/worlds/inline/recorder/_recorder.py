@@ -29,6 +29,7 @@ from raftkit.field_rules.recording.records import (
     Waiting,
 )
 from raftkit.simulator import BaseLock, Task
+from raftkit.support.own_errors import observer
 from raftkit.worlds.inline._tracebacks import first_in_group, presentable, type_name
 from raftkit.worlds.inline.recorder._blocking import find_blocking_call
 from raftkit.worlds.inline.recorder._fields import UNRECORDED, ClassLayout, FieldScanner, scalar
@@ -83,6 +84,7 @@ class RecordedCall:
         self.last_site = NO_SITE
         self.has_ended = False
 
+    @observer
     def note(self, text: str, value: Any) -> Any:
         """An operand has been evaluated, or a variable assigned. Returns the value."""
         shown = scalar(value)
@@ -147,6 +149,7 @@ class RecordedCall:
             self._error = self._describe_error(None)
             self.suppressed()
 
+    @observer
     def _describe_error(self, caller: FrameType | None) -> Caught | None:
         error, sources = sys.exception(), self._recorder.sources
         if not isinstance(error, Exception):  # a thread is being ended, or a task cancelled
@@ -299,6 +302,7 @@ class Recorder:
         if (line := self._reply_lines.pop(call, None)) is not None:
             self.received(server, line)
 
+    @observer
     def before(self, output: Any, server: "Server | None", error: BaseException | None) -> list[Any]:
         """Return the outputs that go before an output of the running server."""
         if type(output) is LogLine and not self._records:

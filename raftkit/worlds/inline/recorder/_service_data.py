@@ -8,6 +8,7 @@ from functools import cache
 from typing import Any
 
 from raftkit.field_rules.recording.records import ABSENT
+from raftkit.support.own_errors import observer
 from raftkit.support.text import pluralize
 from raftkit.worlds.inline._tracebacks import presentable
 from raftkit.worlds.inline.recorder._fields import LONGEST_STRING, UNRECORDED, ClassLayout, scalar
@@ -30,6 +31,7 @@ class ServiceData:
         self._before: dict[str, Any] = {}
         self._too_large: list[str] = []
 
+    @observer
     def scan(self, service: Any) -> list[tuple[str, Any]]:
         """Return the path and the new value of each change."""
         before = self._before = self.values
@@ -47,12 +49,14 @@ class ServiceData:
             *((path, value) for path, value in self.values.items() if before.get(path, UNRECORDED) != value),
         ]
 
+    @observer
     def find_attribute(self, owner: Any, name: str) -> str | None:
         """Return the path of an attribute, if it is recorded."""
         known = self._owners.get(id(owner))
         path = known and f"{known[0]}.{name}".removeprefix(".")
         return path if path in self.values else None
 
+    @observer
     def find_element(self, container: Any, key: Any) -> str | None:
         """Return the path of an element, if its container is recorded."""
         known, kind = self._owners.get(id(container)), self._layout(type(container)).container
