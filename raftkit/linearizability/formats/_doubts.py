@@ -16,7 +16,7 @@ import msgspec
 from raftkit.linearizability._history import Kind, Outcome
 from raftkit.linearizability.formats._marks import (
     FAILURES,
-    Mark,
+    OutcomeMark,
     is_mark_field,
     output_fields,
     output_map,
@@ -40,8 +40,10 @@ def apply_marks(requests: list[FileOperation], initial: str) -> None:
     for request in requests:
         for name, value in request.fields:
             mark = read_mark(name, value)
-            is_unknown = mark is Mark.UNCLEAR and not is_mark_field(name) and (name, value) not in constant
-            if is_unknown or mark is Mark.SUCCEEDED:
+            is_unknown = (
+                mark is OutcomeMark.UNCLEAR and not is_mark_field(name) and (name, value) not in constant
+            )
+            if is_unknown or mark is OutcomeMark.SUCCEEDED:
                 usual[request.action.kind].add(name)
     unknown_of_writes = {
         name for kind in Kind if kind is not Kind.GET for name in usual[kind] if not is_mark_field(name)
@@ -51,7 +53,7 @@ def apply_marks(requests: list[FileOperation], initial: str) -> None:
         marks = _marks_of(request, constant, usual[request.action.kind])
         if request.answer is False or (request.action.kind is Kind.GET and not request.answer):
             # An unknown field of a write, such as "ttl", may explain why its value is gone.
-            marks |= dict.fromkeys(unknown_of_writes, Mark.UNCLEAR)
+            marks |= dict.fromkeys(unknown_of_writes, OutcomeMark.UNCLEAR)
         _apply(request, marks)
 
 
@@ -84,52 +86,52 @@ def _read_outputs_of_reads(requests: list[FileOperation], initial: str) -> None:
 
 def _marks_of(
     request: FileOperation, constant: Container[tuple[str, str]], usual: set[str]
-) -> dict[str, Mark]:
+) -> dict[str, OutcomeMark]:
     """Return the marks of a request, by their fields."""
-    marks: dict[str, Mark] = {}
+    marks: dict[str, OutcomeMark] = {}
     for name, value in request.fields:
         mark = read_mark(name, value)
-        is_harmless = mark is Mark.UNCLEAR and (name, value) in constant and name != "output"
-        if value and mark is not Mark.NONE and not is_harmless:
+        is_harmless = mark is OutcomeMark.UNCLEAR and (name, value) in constant and name != "output"
+        if value and mark is not OutcomeMark.NONE and not is_harmless:
             marks[name] = mark
 
     # A known mark explains why others are missing or null, such as the output of a write that has timed out.
-    has_known_mark = any(mark is not Mark.UNCLEAR for mark in marks.values())
+    has_known_mark = any(mark is not OutcomeMark.UNCLEAR for mark in marks.values())
     nulls = {name for name, value in request.fields if not value and (name, value) not in constant}
-    missing = usual | {name for name in nulls if read_mark(name, "") is Mark.UNCLEAR}
+    missing = usual | {name for name in nulls if read_mark(name, "") is OutcomeMark.UNCLEAR}
     for name in missing - marks.keys():
         if not (has_known_mark and is_mark_field(name)):
-            marks[name] = Mark.UNCLEAR
+            marks[name] = OutcomeMark.UNCLEAR
     return marks
 
 
-def _apply(request: FileOperation, marks: dict[str, Mark]) -> None:
+def _apply(request: FileOperation, marks: dict[str, OutcomeMark]) -> None:
     found = set(marks.values())
-    if found <= {Mark.SUCCEEDED}:
+    if found <= {OutcomeMark.SUCCEEDED}:
         return
     kind = request.action.kind
-    mark = next(mark for mark in Mark if mark in found)
+    mark = next(mark for mark in OutcomeMark if mark in found)
     has_swapped = kind is Kind.COMPARE_AND_SET and request.outcome is Outcome.OK and request.answer is True
-    if Mark.SUCCEEDED in found or has_swapped:
-        mark = Mark.UNCLEAR  # the fields contradict each other
+    if OutcomeMark.SUCCEEDED in found or has_swapped:
+        mark = OutcomeMark.UNCLEAR  # the fields contradict each other
 
     is_jepsens_info = request.outcome is Outcome.INFO and request.returned is not None
-    if is_jepsens_info and Mark.UNCLEAR not in found:
+    if is_jepsens_info and OutcomeMark.UNCLEAR not in found:
         return  # the file itself says that the outcome is unknown, and the mark says why
     if request.outcome is Outcome.FAIL:
         # Jepsen's :fail promises that nothing has happened. After a timeout, no client can know that.
-        if Mark.TIMED_OUT not in found or kind is Kind.GET:
+        if OutcomeMark.TIMED_OUT not in found or kind is Kind.GET:
             return
         request.readings = (replace(request),)
     else:
         request.readings = _strict_readings(request, mark)
-    request.doubts = tuple(name for name in marks if marks[name] is not Mark.SUCCEEDED)
+    request.doubts = tuple(name for name in marks if marks[name] is not OutcomeMark.SUCCEEDED)
     request.outcome = Outcome.INFO
 
 
-def _strict_readings(request: FileOperation, mark: Mark) -> tuple[FileOperation, ...]:
+def _strict_readings(request: FileOperation, mark: OutcomeMark) -> tuple[FileOperation, ...]:
     """Return the readings that allow the fewest orders. There is none if the outcome is certainly unknown."""
-    if mark is Mark.TIMED_OUT:
+    if mark is OutcomeMark.TIMED_OUT:
         return ()
     as_written = replace(request)
     without_effect = replace(request, outcome=Outcome.FAIL)
@@ -138,10 +140,12 @@ def _strict_readings(request: FileOperation, mark: Mark) -> tuple[FileOperation,
 
     match request.action.kind:
         case Kind.GET:
-            has_no_answer = mark is Mark.FAILED or (mark is Mark.FALSE and request.answer is msgspec.UNSET)
+            has_no_answer = mark is OutcomeMark.FAILED or (
+                mark is OutcomeMark.FALSE and request.answer is msgspec.UNSET
+            )
             return () if has_no_answer else (as_written,)
         case Kind.COMPARE_AND_SET:
             found_other_value = replace(request, answer=False)
             return (as_written, found_other_value) if request.answer is True else (found_other_value,)
         case _:
-            return (as_written, without_effect) if mark is Mark.UNCLEAR else (without_effect,)
+            return (as_written, without_effect) if mark is OutcomeMark.UNCLEAR else (without_effect,)

@@ -10,7 +10,7 @@ from typing import Any
 from raftkit.linearizability.formats._requests import Fields, kind_of, show_value
 
 
-class Mark(Enum):
+class OutcomeMark(Enum):
     """What a field says. If an operation has several marks, the first in this order counts."""
 
     UNCLEAR = auto()  # the field or its value is unknown
@@ -22,7 +22,7 @@ class Mark(Enum):
     NONE = auto()  # such as "error": null
 
 
-FAILURES = frozenset({Mark.TIMED_OUT, Mark.NOT_FOUND, Mark.FAILED, Mark.FALSE})
+FAILURES = frozenset({OutcomeMark.TIMED_OUT, OutcomeMark.NOT_FOUND, OutcomeMark.FAILED, OutcomeMark.FALSE})
 
 # Names and values are compared in lower case, and without punctuation.
 _SUCCESS_FIELD = re.compile(r"(is|was)?(ok|okay|success|successful|succeeded)")
@@ -84,7 +84,7 @@ def is_mark_field(name: str) -> bool:
 
 
 @lru_cache(maxsize=1024)
-def read_mark(name: str, value: str) -> Mark:
+def read_mark(name: str, value: str) -> OutcomeMark:
     """Return what one field says."""
     field, word = _word(name.removeprefix("output.")), _word(value)
     if re.fullmatch(r"-\d+|\d*\.\d*[1-9]\d*", value):
@@ -92,37 +92,37 @@ def read_mark(name: str, value: str) -> Mark:
 
     if _TIMEOUT_FIELD.fullmatch(field):
         if word in _FALSE | _EMPTY:
-            return Mark.NONE
+            return OutcomeMark.NONE
         is_duration = field == "timeout" and word == "1"
-        return Mark.TIMED_OUT if word in _TRUE and not is_duration else Mark.UNCLEAR
+        return OutcomeMark.TIMED_OUT if word in _TRUE and not is_duration else OutcomeMark.UNCLEAR
 
     if _ERROR_FIELD.fullmatch(field):
         if word in _FALSE | _EMPTY or word == "noerror" or _SUCCESS.fullmatch(word):
-            return Mark.NONE
+            return OutcomeMark.NONE
         mark = _read_word(word)
-        return Mark.FAILED if mark is Mark.UNCLEAR else mark
+        return OutcomeMark.FAILED if mark is OutcomeMark.UNCLEAR else mark
 
     if _SUCCESS_FIELD.fullmatch(field):
         return _read_boolean(word) if word in _TRUE | _FALSE else _read_word(word)
 
     if _STATUS_FIELD.fullmatch(field):
         if kind_of(value) and field == "type":
-            return Mark.NONE
+            return OutcomeMark.NONE
         # As a status, 0 is success in gRPC and in a shell, but failure as a boolean.
         return _read_boolean(word) if word in ("true", "false") else _read_word(word)
 
-    return Mark.NONE if value == "" else Mark.UNCLEAR
+    return OutcomeMark.NONE if value == "" else OutcomeMark.UNCLEAR
 
 
-def _read_boolean(word: str) -> Mark:
-    return Mark.SUCCEEDED if word in _TRUE else Mark.FALSE
+def _read_boolean(word: str) -> OutcomeMark:
+    return OutcomeMark.SUCCEEDED if word in _TRUE else OutcomeMark.FALSE
 
 
-def _read_word(word: str) -> Mark:
+def _read_word(word: str) -> OutcomeMark:
     if _SUCCESS.fullmatch(word):
-        return Mark.SUCCEEDED
+        return OutcomeMark.SUCCEEDED
     if _TIMEOUT.fullmatch(word):
-        return Mark.TIMED_OUT
+        return OutcomeMark.TIMED_OUT
     if _NOT_FOUND.fullmatch(word):
-        return Mark.NOT_FOUND
-    return Mark.FAILED if _FAILURE.fullmatch(word) else Mark.UNCLEAR
+        return OutcomeMark.NOT_FOUND
+    return OutcomeMark.FAILED if _FAILURE.fullmatch(word) else OutcomeMark.UNCLEAR
