@@ -50,7 +50,7 @@ def test_an_env_file_that_windows_saved_is_hidden_too(tmp_path, encoding):
 @pytest.mark.parametrize("command", ["$KEY node.py", "python $KEY", "python -$KEY node.py"])
 @pytest.mark.parametrize("can_draft", [True, False])
 def test_a_mistake_in_the_procfile_shows_no_value(tmp_path, command, can_draft):
-    (tmp_path / "node.py").write_text("server.listen()" if can_draft else "")
+    (tmp_path / "node.py").write_text("import socket\nserver.listen()" if can_draft else "")
     (tmp_path / ".env").write_text("KEY=hunter2 second-word")
     (tmp_path / "Procfile").write_text("".join(f"{name}: {command}\n" for name in "abc"))
     try:
@@ -62,7 +62,7 @@ def test_a_mistake_in_the_procfile_shows_no_value(tmp_path, command, can_draft):
 
 
 def test_a_draft_copies_no_value_from_a_script(tmp_path):
-    (tmp_path / "node.py").write_text("server.listen()")
+    (tmp_path / "node.py").write_text("import socket\nserver.listen()")
     (tmp_path / ".env").write_text("KEY=hunter-x")
     (tmp_path / "run.sh").write_text(
         "".join(f"KEY=hunter-x python node.py {port} --key hunter-x\n" for port in (5000, 5001, 5002))
@@ -74,7 +74,7 @@ def test_a_draft_copies_no_value_from_a_script(tmp_path):
 
 
 def test_no_part_of_the_error_of_a_trial_shows_a_value(tmp_path, capsys):
-    (tmp_path / "node.py").write_text("server.listen()")
+    (tmp_path / "node.py").write_text("import socket\nserver.listen()")
     (tmp_path / ".env").write_text("KEY=hunter2")
     project = read_project(tmp_path)
     mistake = ContractError("hunter2", **dict.fromkeys(("where", "found", "wanted", "advice"), "hunter2"))

@@ -31,7 +31,7 @@ def test_only_a_foreign_module_is_installed(tmp_path, module, files, advised):
     for name in ("app/node.py", *files.split()):
         (top / name).parent.mkdir(parents=True, exist_ok=True)
         (top / name).touch()
-    (top / "app/node.py").write_text(f"import {module}\nserver.listen()")
+    (top / "app/node.py").write_text(f"import {module}\nimport socket\nserver.listen()")
     advice = advice_on_import(NOT_FOUND.format(module), top / "app")
     assert advised in advice
     assert (INSTALL in advice) == (advised in (INSTALL, "grpcio"))

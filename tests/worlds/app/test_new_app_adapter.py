@@ -52,7 +52,7 @@ def test_an_app_that_uvicorn_starts_is_recognised(tmp_path):
 
 
 def first_draft(folder, code="", readme=""):
-    (folder / "node.py").write_text(f"{code}\nserver.listen()")
+    (folder / "node.py").write_text(f"{code}\nimport socket\nserver.listen()")
     (folder / "README.md").write_text(readme)
     return read_project(folder).makers[0](PORTS).servers[1].command.replace("python ", "")
 
@@ -95,7 +95,7 @@ def test_a_trial_learns_the_ports_the_size_and_the_clock_factor(new_adapter, tmp
 
 @pytest.mark.slow
 def test_the_file_is_written_although_the_trial_fails(tmp_path):
-    (tmp_path / "node.py").write_text("import os\nint(os.environ['COLOUR'])\nserver.listen()")
+    (tmp_path / "node.py").write_text("import os\nint(os.environ['COLOUR'])\nimport socket\nserver.listen()")
     done = run_raftkit("new", "--adapter", ".", cwd=tmp_path)
     assert (done.returncode, "ValueError" in done.stdout) == (0, True)
     assert "correct the draft in Procfile" in done.stdout
@@ -110,7 +110,7 @@ def test_the_file_is_written_although_the_trial_fails(tmp_path):
 
 @pytest.mark.slow
 def test_a_foreign_procfile_is_named_and_left_unchanged(tmp_path):
-    (tmp_path / "node.py").write_text("import sys\nint(sys.argv[1])\nserver.listen()")
+    (tmp_path / "node.py").write_text("import sys\nint(sys.argv[1])\nimport socket\nserver.listen()")
     (tmp_path / "Procfile").write_text("web: gunicorn node:app")
     done = run_raftkit("new", "--adapter", ".", cwd=tmp_path)
     assert (done.returncode, "Procfile:1" in done.stdout) == (0, True)
@@ -125,7 +125,7 @@ def test_a_foreign_procfile_is_named_and_left_unchanged(tmp_path):
 def test_with_a_compose_file_raftkit_asks_for_a_procfile_and_writes_nothing(tmp_path, capsys, name):
     (tmp_path / "docker").mkdir()
     (tmp_path / name).write_text("services: {a: {command: python node.py hunter2}}")
-    (tmp_path / "node.py").write_text("server.listen()")
+    (tmp_path / "node.py").write_text("import socket\nserver.listen()")
     (tmp_path / "README.md").write_text("python node.py 8001 8002 8003")
     before = set(tmp_path.rglob("*"))
     assert run(["new", "--adapter", str(tmp_path)]) == Exit.USAGE
@@ -141,7 +141,7 @@ def test_with_a_compose_file_raftkit_asks_for_a_procfile_and_writes_nothing(tmp_
 
 def test_with_a_compose_file_no_draft_replaces_an_invalid_procfile(tmp_path):
     (tmp_path / "compose.yaml").touch()
-    (tmp_path / "node.py").write_text("server.listen()")
+    (tmp_path / "node.py").write_text("import socket\nserver.listen()")
     (tmp_path / "Procfile").write_text("web: gunicorn node:app")
     with pytest.raises(ContractError) as refused:
         read_project(tmp_path)

@@ -108,7 +108,7 @@ def test_the_size_is_limited(read, text, named):
 
 @pytest.mark.parametrize("text", ["web: gunicorn app:app", "a: cd src && python node.py", SERVERS.replace("node", "gone")])  # fmt: skip
 def test_a_foreign_procfile_is_passed_over_unless_there_is_an_adapter(tmp_path, text):
-    (tmp_path / "node.py").write_text("server.listen()")
+    (tmp_path / "node.py").write_text("import socket\nserver.listen()")
     (tmp_path / "Procfile").write_text(text)
     project = read_project(tmp_path)
     assert project.mistake.where == f"{tmp_path / 'Procfile'}:1"
@@ -234,7 +234,11 @@ def test_a_mistake_with_dotenv_is_named(tmp_path, line, dotenv, named):
 
 
 def test_a_mistake_in_dotenv_does_not_discard_the_procfile(tmp_path):
-    for name, text in {"node.py": "server.listen()", "Procfile": SERVERS, ".env": "PORT=$BASE"}.items():
+    for name, text in {
+        "node.py": "import socket\nserver.listen()",
+        "Procfile": SERVERS,
+        ".env": "PORT=$BASE",
+    }.items():
         (tmp_path / name).write_text(text)
     with pytest.raises(ContractError, match="not a port number"):
         read_project(tmp_path)
