@@ -12,6 +12,7 @@ import argparse
 import random
 import re
 import shlex
+import shutil
 from dataclasses import asdict, dataclass
 from functools import cache
 from itertools import combinations
@@ -20,6 +21,9 @@ from pathlib import Path
 import jinja2
 
 HERE = Path(__file__).resolve().parent
+GO_LAB = HERE.parents[2] / "impls/go/2022/src"
+BUG_VARIABLE = "RAFT_BUG"
+"""The environment variable that switches a bug on in the Raft in Go."""
 
 CHOICES = {
     # The names of servers in fields, keys and messages.
@@ -227,6 +231,22 @@ def write_python(folder, conventions, bug=None):
     return file
 
 
+def write_go(folder, conventions):
+    """Write a lab in Go, and return the folder of its Raft. ``BUG_VARIABLE`` chooses a bug when it runs."""
+    for package in ("labgob", "labrpc"):
+        shutil.copytree(GO_LAB / package, folder / package, dirs_exist_ok=True)
+    (folder / "raft").mkdir(exist_ok=True)
+    for file in ("go.mod", "raft/persister.go"):
+        shutil.copyfile(GO_LAB / file, folder / file)
+
+    variables = _template_variables(conventions)
+    public = {word: name.title().replace("_", "") for word, name in variables["words"].items()}
+    private = {word: name[0].lower() + name[1:] for word, name in public.items()}
+    source = _template("conventional_raft.go.jinja").render(variables, public=public, private=private)
+    (folder / "raft/raft.go").write_text(source)
+    return folder / "raft"
+
+
 def _parse_conventions(settings):
     """Return the conventions for words such as ``servers=from_1,log=dict``, which the tests' ids have."""
     chosen = {}
@@ -254,6 +274,7 @@ def main():
     parser.add_argument("folder", type=Path)
     parser.add_argument("settings", nargs="*", metavar="FIELD=VALUE")
     parser.add_argument("--bug", choices=BUGS)
+    parser.add_argument("--go", action="store_true", help="write the Raft in Go, instead of Python")
     arguments = parser.parse_intermixed_args()
     try:
         conventions = _parse_conventions(arguments.settings)
@@ -261,9 +282,14 @@ def main():
         parser.error(str(error))
 
     arguments.folder.mkdir(parents=True, exist_ok=True)
-    lab = write_python(arguments.folder, conventions, arguments.bug)
+    if arguments.go:
+        lab = write_go(arguments.folder, conventions)
+        command = [f"{BUG_VARIABLE}={arguments.bug}", "raftkit"] if arguments.bug else ["raftkit"]
+    else:
+        lab = write_python(arguments.folder, conventions, arguments.bug)
+        command = ["raftkit"]
     tests = [BUGS[arguments.bug]] if arguments.bug else TESTS
-    print(shlex.join(["raftkit", "test", *tests, "--impl", str(lab), "--oracles", "all", "--seed", "1"]))
+    print(shlex.join([*command, "test", *tests, "--impl", str(lab), "--oracles", "all", "--seed", "1"]))
 
 
 if __name__ == "__main__":
