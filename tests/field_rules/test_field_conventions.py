@@ -1,11 +1,13 @@
 """A state invariant rests only on conventions that the run has confirmed. Otherwise it counts as skipped."""
 
 import pytest
-from field_runs import raft_of, run_with_fields
+from field_runs import default_tests, raft_of, run_with_fields
 
 from raftkit.field_rules.recording.records import Changed, Recording, Turn
 from raftkit.field_rules.recording.slots import first_server_id
-from raftkit.model import OracleSet, Verdict
+from raftkit.model import Limits, OracleSet, Verdict, skipped_checks_of
+from raftkit.runner import RunRequest
+from raftkit.runner.deciding_run import run_and_explain
 
 FOLLOWS = "self.role = FOLLOWER  # a candidate"
 CLEARS_VOTE = {FOLLOWS: f"self.voted_for = None\n        {FOLLOWS}"}
@@ -100,3 +102,23 @@ def test_a_wrong_match_index_is_found_under_the_key_that_the_source_has(tmp_path
 def test_the_keys_of_the_slots_suggest_the_first_server_id(owner, keys, first_id):
     records = [Turn(owner, 1, 0, 0), Changed("match_index", dict.fromkeys(keys, 0), ())]
     assert first_server_id(Recording(sources={}, sites=[], records=records), servers=3) == first_id
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("raft", "kind", "skipped"),
+    [(FIXED_LEADER, None, {"elected"}), ("appoints_itself", "ElectedWithoutMajority", set())],
+)
+def test_a_first_leader_without_an_election_fails_only_if_another_server_stands_in_its_term(
+    tmp_path, raft, kind, skipped
+):
+    suite = default_tests()["TestReElection2A"].suite
+    request = RunRequest(
+        suite=suite,
+        test="TestReElection2A",
+        implementation=str(raft_of(raft, tmp_path)),
+        seed=1,
+        limits=Limits(),
+    )
+    result = run_and_explain(request)
+    assert (result.failure and result.failure.kind, skipped_checks_of(result.not_judged)) == (kind, skipped)

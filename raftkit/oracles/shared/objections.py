@@ -36,10 +36,15 @@ Those compare terms, commands or counts, or only one leader's indexes with anoth
 
 
 class Objections:
-    """Those of one Raft group."""
+    """Those of one Raft group.
+
+    Attributes:
+        to_first_leader: The dropped objection to a first leader without an election. Clones can still confirm it.
+    """
 
     def __init__(self, record: Record) -> None:
         self._record = record
+        self.to_first_leader: Failure | None = None
         self._dropped: dict[Convention, dict[str, None]] = defaultdict(dict)  # the oracles that made them
 
     def stands(self, oracle: str, objection: Failure | Remark) -> bool:
@@ -52,8 +57,14 @@ class Objections:
         for convention in conventions:
             if not self._is_confirmed(convention, subject):
                 self._dropped[convention][oracle] = None
+                if convention is Convention.FIRST_LEADER_IS_ELECTED and isinstance(objection, Failure):
+                    self.to_first_leader = objection
                 return False
         return True
+
+    def on_confirmed(self, convention: Convention) -> None:
+        """Note that a side run has confirmed a convention, so that its objections stand after all."""
+        del self._dropped[convention]
 
     def _is_confirmed(self, convention: Convention, subject: Subject) -> bool:
         numbering = self._record.numbering

@@ -10,8 +10,11 @@ from raftkit.model import Failure, OracleSet, Verdict
 from raftkit.runner.judging.judgement import Judgement
 from raftkit.runner.judging.killed_calls import raising_starts, stuck_kill, stuck_start
 from raftkit.runner.purpose import ForCheck, ForDebugger
+from raftkit.runner.side_runs.first_leader_trial import with_rival
+from raftkit.runner.side_runs.restarted_copy import RestartedCopy
 from raftkit.runner.simulated_run import SimulatedRun
 from raftkit.suite import PARTS
+from raftkit.trace.conventions import Convention
 from raftkit.worlds import AfterKillState
 
 
@@ -44,10 +47,25 @@ def _failure_of_servers(run: SimulatedRun) -> Failure | None:
     if isinstance(run.request.purpose, ForDebugger | ForCheck):
         return None
     if run.request.mode.oracles is OracleSet.ALL:
-        return _failure_after_kill(run) or run.promises.find_broken(run.request, run.test)
+        return (
+            _failure_after_kill(run)
+            or _failure_of_first_leader(run)
+            or run.promises.find_broken(run.request, run.test)
+        )
     if run.edition.tester.is_of_course:
         return stuck_kill(_kill_servers(run, measures_memory=False))
     return None
+
+
+def _failure_of_first_leader(run: SimulatedRun) -> Failure | None:
+    objections = run.oracle_runner.objections
+    if objections.to_first_leader is None:
+        return None
+    side_run = RestartedCopy(run.request, run.test, run.group, run.oracle_runner.record.reader)
+    failure = with_rival(objections.to_first_leader, run.test.servers, side_run)
+    if failure is not None:
+        objections.on_confirmed(Convention.FIRST_LEADER_IS_ELECTED)
+    return failure
 
 
 def _kill_servers(run: SimulatedRun, *, measures_memory: bool) -> list[AfterKillState]:
