@@ -11,6 +11,7 @@ from raftkit.field_rules.recording.log import Log
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.rule import rule
 from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.model import remedies
 from raftkit.trace import SnapshotTaken
 
 
@@ -94,6 +95,10 @@ def _entry_deleted(history: History, change: Writes, index: int, why: str, old: 
         advice=_advice_on_cut(history, cut, old, new),
         entries=range(index, old.last + 1),
     )
+    if _obeys_old_leader(cut):
+        # The cut may well be at a conflict. The mistake is that the request got this far.
+        text = f"{text}, and {cut.who} was already in term {cut.state.term}"
+        return replace(wrong, text=text, advice=remedies.REFUSE_OLD_TERM)
     if (leader := _leader_with_other_entry(history, change, index, old)) is None:
         return wrong
     return replace(
@@ -104,6 +109,13 @@ def _entry_deleted(history: History, change: Writes, index: int, why: str, old: 
         advice="",
         may_be_safe=True,
     )
+
+
+def _obeys_old_leader(write: Write) -> bool:
+    """Whether a write is made for a leader's request of an earlier term than the server's own."""
+    got = write.message_at_hand()
+    call = got.delivered if got else None
+    return call is not None and not call.is_vote_request and call.term < (write.state.term or 0)
 
 
 def _leader_with_other_entry(history: History, change: Writes, index: int, old: Log) -> int | None:

@@ -243,7 +243,10 @@ def _wrong_entries(history: History, call: PaperCall, log: Log) -> _WrongField |
 def _wrong_commit(history: History, place: TraceMark, call: PaperCall, state: State) -> _WrongField | None:
     """Check that an AppendEntries announces no more than the leader has committed. Less does no harm."""
     announced = call.leader_commit
-    if announced is None or state.commit is None or announced <= state.commit:
+    if announced is None or state.commit is None:
+        return None
+    # A commit index may have fallen since the request was built. The request is not to blame for that.
+    if any(announced <= (each.commit or 0) for each in place.life.states_in(call.term, place.position)):
         return None
     text = (
         f"the request says that index {announced} is committed, and the sender's {history.name(Field.COMMIT)} was "
