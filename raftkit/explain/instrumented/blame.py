@@ -15,7 +15,7 @@ from raftkit.explain.instrumented.proof import StepProof
 from raftkit.explain.instrumented.rule_order import RULES
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.check import CHECKED_RULES
-from raftkit.field_rules.recording.doubts import Doubt, find_doubts
+from raftkit.field_rules.recording.doubts import Doubt
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.variables import Field
 from raftkit.field_rules.wrong_step import WrongStep
@@ -49,7 +49,7 @@ def wrong_steps(history: History, failure: Failure, shown: Origin | None, proof:
     has_service = failure.blame is not None  # only a test of a service says which layer is to blame
     rules = (rule for rule in RULES if not rule.obstacle(history, has_service=has_service))
     by_rule = {rule: [*islice(rule(history), MOST_STEPS)] for rule in rules}
-    harm, doubts = harm_of(failure), find_doubts(history)
+    harm, doubts = harm_of(failure), proof.doubts
     for rule in by_rule.keys() & CHECKED_RULES:
         by_rule[rule] = [each for each in by_rule[rule] if _is_read_right(each, doubts)]
     errors = [each for each in by_rule.pop(swallowed_errors) if each.harm & harm]
@@ -91,7 +91,7 @@ def _with_witnesses(steps: list[WrongStep], proof: StepProof) -> Iterator[WrongS
 
 
 def _is_read_right(wrong: WrongStep, doubts: dict[Field, Doubt]) -> bool:
-    """A failure is evidence, too. So a reading counts until it is contradicted."""
+    """A failure is evidence, too. So a reading counts, at least for a hint, until it is contradicted."""
     is_misread = any(
         doubts[each].contradicted < wrong.at.position for each in wrong.rests_on if each in doubts
     )

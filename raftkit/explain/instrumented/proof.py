@@ -1,9 +1,14 @@
-"""How much a failed run proves about a wrong step."""
+"""How much a failed run proves about a wrong step.
+
+A step is the cause only if a chain of exact links leads from it to the failure, and the step itself is proved. Fields
+alone prove it only where the run bears their reading out: a misread field can lie on a true chain, too.
+"""
 
 from dataclasses import replace
 
 from raftkit.explain.cause import Grounds
 from raftkit.field_rules.breaches import Breach
+from raftkit.field_rules.recording.doubts import find_doubts
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.witnesses import Witnesses, is_suspicion
 from raftkit.field_rules.witnesses.by_harm import harm_done, may_have_harmed
@@ -28,6 +33,7 @@ class StepProof:
         self._history = history
         self._failure = failure
         self._witnesses = Witnesses(history, copies)
+        self.doubts = find_doubts(history)
 
     def may_be_blamed(self, wrong: WrongStep) -> bool:
         """Whether a step may stand on the screen, as a cause or as a hint."""
@@ -46,7 +52,9 @@ class StepProof:
         harm = harm_done(self._failure, wrong, self._history) if wrong.delay_ns is None else ""
         if harm:
             return replace(confirmed or replace(wrong, witness=harm), may_be_safe=False)
-        return confirmed or replace(wrong, may_be_safe=True)
+        if confirmed and (confirmed.witness or confirmed.is_borne_out(self.doubts)):
+            return confirmed
+        return replace(wrong, may_be_safe=True)
 
 
 def grounds_of(wrong: WrongStep, *, is_linked: bool) -> Grounds:

@@ -13,6 +13,7 @@ from raftkit.explain.instrumented.chain._values import (
     Value,
     any_call_at,
     call_at,
+    decisive_servers,
     message,
     only,
 )
@@ -23,6 +24,7 @@ from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import END, Life, Place, TraceMark, Write
 from raftkit.field_rules.recording.log import Log
 from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.rules.requests import COMMIT
 from raftkit.field_rules.wrong_step import WrongStep
 from raftkit.model import paper_rules as paper
 from raftkit.trace import RpcDelivered, RpcReplied
@@ -54,7 +56,7 @@ def _terms_again(history: History, server: int, terms: range) -> Iterator[Damage
     """A server that is back in these terms can vote in them again, and obeys their leaders."""
     yield Damage(Value(Part.TERM, server, terms))
     for term in filter(terms.__contains__, history.led_terms):
-        yield from _rival_leaders(history, term)
+        yield from _rival_leaders(history, server, term)
 
 
 def _vote(history: History, wrong: WrongStep) -> Iterator[Damage]:
@@ -62,13 +64,15 @@ def _vote(history: History, wrong: WrongStep) -> Iterator[Damage]:
     # A missing write is placed at its request, and there the voter may still be in an older term.
     term = call.term if call and place.shows(RpcDelivered) else place.state.term
     yield Damage(Value(Part.VOTE, wrong.at.server, only(term)))
-    yield from _rival_leaders(history, term or 0)
+    yield from _rival_leaders(history, wrong.at.server, term or 0)
 
 
-def _rival_leaders(history: History, term: int) -> Iterator[Damage]:
-    """A second vote harms entries only if its term has two leaders."""
+def _rival_leaders(history: History, server: int, term: int) -> Iterator[Damage]:
+    """A server's wrong term or vote harms entries only if it has helped that term to two leaders."""
     leaders = history.leaders_of(term)
-    for leader in leaders if len(leaders) > 1 else ():
+    if len(leaders) < 2 or server not in decisive_servers(history, term, leaders):
+        return
+    for leader in leaders:
         yield from _entries_of_false_leader(history, leader, term)
 
 
@@ -104,6 +108,11 @@ def _entries_of_false_leader(history: History, leader: int, term: int) -> Iterat
 def _exchange(history: History, wrong: WrongStep) -> Iterator[Damage]:
     """A wrong request, or a wrong yes to one, spoils the election or the entries that it is about."""
     if (call := any_call_at(history, wrong.step.place)) is None or call.term is None:
+        return
+    if wrong.breach is Breach.WRONG_REQUEST and wrong.step.value == COMMIT:
+        # The entries of this request are right, so it excuses no change of a log.
+        unproved = range((wrong.step.place.state.commit or 0) + 1, (call.leader_commit or 0) + 1)
+        yield Damage(Value(Part.COMMIT, call.target, unproved))
         return
     yield Damage(message(call))
     if call.is_vote_request or wrong.harm & Harm.VOTES:

@@ -4,7 +4,16 @@ from collections.abc import Collection, Iterator
 from itertools import islice
 
 from raftkit.explain.by_kind import harm_of
-from raftkit.explain.instrumented.chain._values import ALL, Part, StateUse, Value, call_at, message, only
+from raftkit.explain.instrumented.chain._values import (
+    ALL,
+    Part,
+    StateUse,
+    Value,
+    call_at,
+    decisive_servers,
+    message,
+    only,
+)
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.harm import Harm
 from raftkit.field_rules.recording.history import History
@@ -101,14 +110,24 @@ def _checked_values(history: History, failure: Failure) -> Iterator[Value]:
     elif harm & _SAVED:
         yield from (Value(part, server, only(failure.term)) for part in (Part.DISK, Part.TERM, Part.VOTE))
     elif harm is Harm.VOTES or has_trait(failure.kind, Trait.TERM):
-        # Two leaders take a wrong voter. All other checks of elections hold one server against its own messages.
-        suspect = None if failure.kind in ("ElectionSafetyViolated", "UnexpectedLeader") else server
-        yield from (Value(part, suspect, only(failure.term)) for part in (Part.TERM, Part.VOTE, Part.ANSWER))
+        for suspect in _suspects_in_election(history, failure):
+            for part in (Part.TERM, Part.VOTE, Part.ANSWER):
+                yield Value(part, suspect, only(failure.term))
     elif rule_of(failure.kind) in (paper.ORDER, paper.SNAPSHOT):
         yield from (Value(part, server, index) for part in (Part.LOG, Part.APPLIED))
         yield from _snapshots_behind(history, server, END)
     elif has_trait(failure.kind, Trait.SAFETY) or is_about_one_entry:
         yield from (Value(part, None, index) for part in (*OF_ENTRIES, Part.ANSWER))
+
+
+def _suspects_in_election(history: History, failure: Failure) -> Collection[int | None]:
+    """Return the servers whose term or vote a failed check of elections depends on; None stands for any."""
+    if failure.kind not in ("ElectionSafetyViolated", "UnexpectedLeader"):
+        return [next(iter(failure.servers), None)]  # the check holds one server against its own messages
+    if failure.term is None:
+        return [None]
+    leaders = {*failure.servers, *history.leaders_of(failure.term)}
+    return decisive_servers(history, failure.term, leaders)
 
 
 def _snapshots_behind(history: History, server: int | None, position: int) -> Iterator[Value]:
@@ -165,12 +184,22 @@ def _inputs(history: History, wrong: WrongStep) -> Iterator[Value]:
         ends = (call.source, call.target) if call else (server,)
         yield from (Value(part, end) for end in ends for part in (Part.LOG, Part.SNAPSHOT, Part.MATCH))
     elif rule is paper.COMMIT:
-        yield from (Value(Part.MATCH, server, indexes), Value(Part.LOG, None, indexes))
+        if not _is_miscounted(history, place):
+            yield Value(Part.MATCH, server, indexes)
+        yield Value(Part.LOG, None, indexes)
     elif rule is paper.FOLLOWER_COMMIT or (wrong.breach is Breach.ENTRY_DELETED and wrong.may_be_safe):
         # The follower has believed its leader.
         yield from (Value(Part.COMMIT, None, indexes), Value(Part.LOG, None, indexes))
     elif wrong.breach is not Breach.ENTRY_DELETED:
         yield Value(Part.LOG, server, indexes)
+
+
+def _is_miscounted(history: History, place: Place) -> bool:
+    """Whether a leader commits what even its own match indexes show on no majority. Then no wrong one excuses it."""
+    if not isinstance(place, Write) or place.variable is not Field.COMMIT:
+        return False
+    counted = {peer for peer, index in (place.state.match or {}).items() if index >= place.new}
+    return not history.quorum.is_majority({place.server, *counted})
 
 
 def _indexes_of(wrong: WrongStep) -> range:

@@ -1,5 +1,6 @@
 """The links of a chain: a part of Raft's state that one step spoils, and that another one reads."""
 
+from collections import Counter
 from collections.abc import Callable
 from enum import Enum, auto
 from typing import NamedTuple
@@ -94,6 +95,12 @@ class Damage(NamedTuple):
 def only(number: int | None) -> range:
     """Return the range of one term or index; of all, if it is not known."""
     return ALL if number is None else range(number, number + 1)
+
+
+def decisive_servers(history: History, term: int, leaders: set[int]) -> set[int]:
+    """Return these leaders of a term, and who has voted for two of them. Any other server's vote was free to give."""
+    votes = Counter(voter for leader in leaders for voter in history.voters(leader, term, END))
+    return leaders | {voter for voter, count in votes.items() if count > 1}
 
 
 def call_at(place: Place) -> PaperCall | None:
