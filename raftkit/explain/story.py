@@ -20,6 +20,7 @@ from raftkit.explain.moments._servers import (
 )
 from raftkit.explain.moments._standstill import standstill
 from raftkit.explain.moments._traffic import busiest, followers
+from raftkit.explain.server_names import shown_text
 from raftkit.explain.service import follow
 from raftkit.explain.unwritten import PLACEHOLDER, RESTORE, unmet_requirements
 from raftkit.explain.wording import duplicate_text
@@ -44,7 +45,11 @@ def cause_in_trace(run: FailedRun) -> Cause | None:
         keys = key_lines(context, cause, moments)
     duplicates = _duplicates_text(history, cause)
     # A bare cause has only a server and a time. Before another sentence, it needs what happened then.
-    observed = f": {failure.observed}" if cause.is_bare and duplicates and failure.observed else ""
+    observed = (
+        f": {shown_text(failure, failure.observed)}"
+        if cause.is_bare and duplicates and failure.observed
+        else ""
+    )
     return replace(
         cause,
         text=cause.text + observed + duplicates,

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.explain.server_names import short_server_names
+from raftkit.explain.server_names import short_server_names, with_clerks
 from raftkit.model import (
     MS,
     SECOND,
@@ -21,6 +21,7 @@ from raftkit.model import (
 from raftkit.report.checks.remarks import RemarksTold
 from raftkit.report.ending import CommandEnding, RunVerdict
 from raftkit.report.failure.failure_layout import failure_text
+from raftkit.report.failure.short_failure import cause_of
 from raftkit.report.log_view import events_to_lines
 from raftkit.report.reported_result import ReportedResult, repeat_command
 from raftkit.report.screen.console import Console, log_line, table, topic_style
@@ -245,11 +246,31 @@ def test_messages_are_told_whatever_published_labs_call_their_fields() -> None:
         ("server 1 voted for server 12's candidate", "S1 voted for S12's candidate"),
         ("none of the servers 0, 1 and 2 leads", "none of S0, S1 and S2 leads"),
         ("3 servers have applied index 4 on a server", "3 servers have applied index 4 on a server"),
+        (
+            "server 1's log has 'server 2', server 3's has \"clerk 4\"",
+            "S1's log has 'server 2', S3's has \"clerk 4\"",
+        ),
     ],
 )
 def test_servers_have_the_names_of_their_columns(text: str, shown: str) -> None:
     """A story says ``S1``, so the failure above it does, too."""
     assert short_server_names(text) == shown
+
+
+def test_clerks_are_not_named_inside_a_value() -> None:
+    assert with_clerks("server 4 got 'server 7'", servers=3) == "clerk 1 got 'server 7'"
+
+
+def test_only_the_words_of_a_check_get_short_names() -> None:
+    """In an explanation, or in what a program says, a number after "server" may be a count."""
+    words = "sent that server 16 requests"
+    explained = Failure(
+        kind="NoLeader", summary="", explanation=Explanation(source="", rule="", broken_by=words)
+    )
+    raised = Failure(kind="ValueError", summary="", observed=words, details=words)
+    checked = Failure(kind="NoLeader", summary="", observed="server 1 is silent")
+    assert [cause_of(each)[1] for each in (explained, raised, checked)] == [words, words, "S1 is silent"]
+    assert "S16" not in failure_text(ReportedResult(result=replace(result(), failure=raised), repeat=""))
 
 
 def test_the_table_lists_the_parts_in_the_order_of_the_course() -> None:

@@ -107,8 +107,8 @@ def _term_ignored_cause(call: Call, answer: Event, in_old_term: list[Call]) -> C
     return Cause(
         "term_ignored",
         (call.source, call.target),
-        f"{who(answer)}: it got a reply with term {call.reply_term} from S{call.target}, but then sent that server "
-        f"{len(in_old_term):,} more requests of term {call.term}",
+        f"{who(answer)}: it got a reply with term {call.reply_term} from S{call.target}, but then sent "
+        f"{len(in_old_term):,} more requests of term {call.term} to that server",
         remedies.ADOPT_TERM,
         step=in_old_term[0].request,
         proofs=[answer],

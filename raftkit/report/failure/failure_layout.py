@@ -4,7 +4,7 @@ import re
 from collections.abc import Sequence
 from pathlib import Path
 
-from raftkit.explain.server_names import short_headline, short_server_names
+from raftkit.explain.server_names import short_headline, shown_text
 from raftkit.model import BeyondCourse, Clock, Code, ExplanationStep, Failure, FailureLocation, Layer, seconds
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.report.failure.advised_commands import advised_commands, with_argument
@@ -91,7 +91,7 @@ def failure_text(record: ReportedResult, width: int | None = None, *, shows_func
     )
     lines += [_row(label, value) for label, value in rows if value]
     if failure.details:
-        details = short_server_names(sanitize_lines(cut_lines(failure.details)))
+        details = shown_text(failure, sanitize_lines(cut_lines(failure.details)))
         lines += [f"    {line}".rstrip() for line in details.rstrip().split("\n")]
     lines += _story(failure, room, width)
     lines += _findings(record, room, width)
@@ -132,8 +132,8 @@ def evidence_rows(record: ReportedResult) -> list[tuple[str, str]]:
     """Return what the check has seen, and what limits the report, likewise. A text may be empty."""
     failure = record.failure
     return [
-        ("expected", short_server_names(failure.expected)),
-        ("observed", short_server_names(failure.observed)),
+        ("expected", shown_text(failure, failure.expected)),
+        ("observed", shown_text(failure, failure.observed)),
         *(("also seen", text) for text in other_steps(failure)),
         *(("warning", with_argument(text, record.argument)) for text in record.result.warnings),
         ("assumes", assumptions(failure)),

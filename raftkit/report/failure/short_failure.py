@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from raftkit.explain.server_names import short_headline, short_server_names
+from raftkit.explain.server_names import short_headline, shown_text
 from raftkit.model import (
     MOST_EXCERPT_LINES,
     MOST_FIELD_FACTS,
@@ -359,27 +359,22 @@ def _room(width: int | None) -> int:
 
 def cause_of(failure: Failure) -> tuple[str, str]:
     """Return ``cause`` or ``hint``, and the event to blame; or ``seen`` and what was seen, if there is none."""
-    label, text = _cause_of(failure)
-    return label, short_server_names(text)
-
-
-def _cause_of(failure: Failure) -> tuple[str, str]:
-    explanation = failure.explanation
+    explanation, observed = failure.explanation, shown_text(failure, failure.observed)
     if explanation is not None and (blamed := explanation.broken_by):
         if failure.kind == UNRELATED:
             return "mistake", blamed
         if (bare := explanation.bare_cause) is None:
             return cause_label(failure), blamed + noticed_elsewhere(failure)
         if has_trait(failure.kind, Trait.NAMES_STEP):
-            return "cause", failure.observed
+            return "cause", observed
         if failure.kind == "Deadlock":  # what it waits for comes first: there may be no room for the rest
-            return "cause", f"S{bare.server}: {failure.observed}, since t={seconds(bare.at_ns)}"
+            return "cause", f"S{bare.server}: {observed}, since t={seconds(bare.at_ns)}"
         return "seen", _observed_at(blamed, failure)
     if explanation and explanation.call:  # its own row says more than the story's summary of it
-        return "seen", "" if failure.code else failure.observed
+        return "seen", "" if failure.code else observed
     if general := _general(failure):
         return "seen", general
-    seen, where = failure.observed.strip().replace("\n", "; "), failure.where
+    seen, where = observed.strip().replace("\n", "; "), failure.where
     is_dated = has_trait(failure.kind, Trait.DATED | Trait.NAMES_STEP) or failure.any_evidence.unreturned_call
     if where is None or not seen or is_dated:
         return "seen", seen
@@ -397,15 +392,16 @@ def seen_before_hint(failure: Failure) -> str:
         has_trait(failure.kind, Trait.SAFETY | Trait.AT_EVENT | Trait.PROGRESS)
         or failure.kind == "CheckFailed"
     ):
-        return short_server_names(failure.observed.strip().replace("\n", "; "))
+        return shown_text(failure, failure.observed).strip().replace("\n", "; ")
     return ""
 
 
 def _observed_at(who: str, failure: Failure) -> str:
     """Return what a server did at some moment. For an exception, add the values in the expression that raised."""
+    observed = shown_text(failure, failure.observed)
     if (exception := failure.any_evidence.exception) and exception.values:
-        return f"{who}: {failure.observed}, with {exception.values}"
-    return f"{who}: {failure.observed}" if failure.observed else ""
+        return f"{who}: {observed}, with {exception.values}"
+    return f"{who}: {observed}" if observed else ""
 
 
 def _general(failure: Failure) -> str:

@@ -19,7 +19,7 @@ import msgspec
 
 from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
-from raftkit.explain.server_names import short_headline, short_server_names
+from raftkit.explain.server_names import short_headline, shown_text
 from raftkit.model import MOST_FIELD_FACTS, WRONG_STEP, Failure
 from raftkit.report.failure.crash_rows import code_of, stack_beside_code
 from raftkit.report.failure.decided import NOT_THE_BUG, finding, load_decided, steps
@@ -123,7 +123,7 @@ def _shown(result: Mapping[str, Any] | Path | None) -> dict[str, Any]:
     if isinstance(failure, dict):
         texts = {name: failure[name] for name in _TEXTS if isinstance(failure.get(name), str)}
         shown["failure"] = failure = failure | {
-            name: short_server_names(text) for name, text in texts.items()
+            name: shown_text(known, text) if known else text for name, text in texts.items()
         }
         if isinstance(failure.get("summary"), str):
             shown["failure"] = failure = failure | {"summary": short_headline(failure["summary"])}
