@@ -67,3 +67,11 @@ def test_a_test_that_ran_once_has_no_rate() -> None:
     once, twice = RunCount(failed=1), RunCount(passed=2)
     assert not any("%" in text or "rate" in text for text, _ in counts_table([("A", once), ("B", once)]))
     assert ["%" in text for text, _ in counts_table([("A", twice), ("B", once)])[1:]] == [True, False]
+
+
+def test_runs_that_have_tested_nothing_do_not_read_as_passes() -> None:
+    passed, skipped = RunCount(passed=2), RunCount(not_applicable=3, excused_seeds=[7])
+    head, *rows = (text.split() for text, _ in counts_table([("A", passed), ("B", skipped)], width=0))
+    assert head == ["test", "runs", "failed", "inconclusive", "not", "applicable"]
+    assert rows == [["A", "2", "0", "0", "0"], ["B", "3", "0", "1", "2"]]
+    assert counts_table([("A", passed)], width=0)[0][0].split() == ["test", "runs", "failed"]

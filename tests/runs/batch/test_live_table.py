@@ -34,6 +34,7 @@ def test_each_test_has_a_row_and_equal_failures_share_a_line(tmp_path):
 
 
 def test_runs_without_a_verdict_have_a_column_of_their_own(tmp_path):
-    lines = shown(tmp_path, asked(tests=1), entry(100, Verdict.VACUOUS), entry(101, Verdict.ERROR))
-    head = lines.index("test failed done mean virtual s slowest inconclusive")
-    assert lines[head + 1] == "Test0 0 2 2.0 2.0 2"
+    entries = entry(100, Verdict.VACUOUS), entry(101, Verdict.ERROR), entry(102, Verdict.NOT_APPLICABLE)
+    lines = shown(tmp_path, asked(tests=1), *entries)
+    head = lines.index("test failed done mean virtual s slowest no verdict")
+    assert lines[head + 1] == "Test0 0 3 2.0 2.0 3"

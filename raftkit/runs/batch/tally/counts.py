@@ -76,6 +76,17 @@ class RunCount:
         return self.done - self.not_run
 
     @property
+    def unjudged(self) -> dict[str, int]:
+        """The runs that have neither passed nor failed, by the headings of their columns."""
+        excused = len(self.excused_seeds)
+        return {
+            "vacuous": self.vacuous,
+            "inconclusive": excused,
+            "not applicable": self.not_applicable - excused,
+            "errors": self.errors,
+        }
+
+    @property
     def rate(self) -> Interval:
         """The failure rate, of the runs that were judged."""
         return binomial_interval(self.failed, self.passed + self.failed)
@@ -111,13 +122,18 @@ def counts_table(found: Iterable[tuple[str, RunCount]], width: int | None = None
 
 def _rows(counts: list[tuple[str, RunCount]], *, with_times: bool, with_rates: bool) -> Iterator[Line]:
     width = max(4, *(len(sanitize_line(name)) for name, _ in counts))
-    has_open = any(count.vacuous or count.errors for _, count in counts)
-    open_heading = f"{'vacuous':>9}{'errors':>8}" if has_open else ""
+    # Without these columns, a run that has tested nothing would read as a pass.
+    open_headings = [
+        heading for heading in RunCount().unjudged if any(count.unjudged[heading] for _, count in counts)
+    ]
+    open_heading = "".join(f"  {heading}" for heading in open_headings)
     times_heading = f"{'mean virtual s':>16}{'slowest':>9}" if with_times else ""
     rate_heading = "   failure rate" if with_rates else ""
     yield f"{'test':<{width}}{'runs':>9}{'failed':>8}{open_heading}{times_heading}{rate_heading}", "dim"
     for name, count in counts:
-        open_cells = f"{format_count(count.vacuous):>9}{format_count(count.errors):>8}" if has_open else ""
+        open_cells = "".join(
+            f"  {format_count(count.unjudged[heading]):>{len(heading)}}" for heading in open_headings
+        )
         times = f"{count.mean_lab_seconds:>16.1f}{count.slowest_ns / 1e9:>9.1f}" if with_times else ""
         rate = f"   {rate_text(count.rate, gap='  ')}" if with_rates else ""
         text = (

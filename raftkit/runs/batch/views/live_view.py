@@ -249,9 +249,9 @@ def table(shown: list[Row]) -> Any:
     drawn = Table(box=None, padding=(0, 2, 0, 0), header_style="dim")
     drawn.add_column("test", no_wrap=True)
     several = len(shown[0].counts) > 1
-    has_open = any(count.vacuous or count.errors for row in shown for count in row.counts)
+    has_open = any(any(count.unjudged.values()) for row in shown for count in row.counts)
     failed = ["old failed", "new failed"] if several else ["failed"]
-    for heading in (*failed, "done", "mean virtual s", "slowest", *(["inconclusive"] if has_open else [])):
+    for heading in (*failed, "done", "mean virtual s", "slowest", *(["no verdict"] if has_open else [])):
         drawn.add_column(heading, justify="right", no_wrap=True)
     for row in shown:
         count = RunCount.sum(row.counts)
@@ -259,7 +259,7 @@ def table(shown: list[Row]) -> Any:
         numbers = [format_count(count.done), f"{count.mean_lab_seconds:.1f}", f"{count.slowest_ns / 1e9:.1f}"]
         cells = [Text(text if count.done else "·", style=style) for text in numbers]
         if has_open:
-            cells.append(Text(format_count(count.vacuous + count.errors), style="yellow"))
+            cells.append(Text(format_count(sum(count.unjudged.values())), style="yellow"))
         drawn.add_row(Text(rename_tests(row.name), style=style), *map(_failed, row.counts), *cells)
     return drawn
 

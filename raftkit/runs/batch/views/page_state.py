@@ -58,7 +58,7 @@ def _test(name: str, count: RunCount) -> PageTest:
         name=name,
         runs=count.made,
         failed=count.failed,
-        inconclusive=count.vacuous + count.errors + len(count.excused_seeds),
+        inconclusive=sum(count.unjudged.values()),
         mean_seconds=count.mean_lab_seconds,
         slowest_seconds=count.slowest_ns / 1e9,
         rate=rate_text(count.rate),
