@@ -8,6 +8,7 @@ from pathlib import Path
 
 import msgspec
 
+from raftkit.contract import has_make
 from raftkit.model import Failure, Remark, Result, RunMode, Verdict
 from raftkit.runner.child.client import never_cancel
 from raftkit.runner.explaining.failure_signature import FailureSignature
@@ -15,6 +16,7 @@ from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.deciding_run import SeedRuns
 from raftkit.runner.gotest.go_test_output import readable_output
 from raftkit.runner.gotest.history_pages import with_kept_names
+from raftkit.runner.gotest.labs import raft_beside
 from raftkit.runner.gotest.notes import Note
 from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.purpose import GoTestPurpose
@@ -144,9 +146,21 @@ class GoTestWorker:
             return result
         failure = run.ending.failure
         result = replace(result, verdict=run.ending.verdict, reason=failure.summary, failure=failure)
-        if self.defers_causes and can_be_traced(result):
-            return replace(result, failure=replace(failure, is_watch_deferred=True))
-        return result
+        if not (self.defers_causes and can_be_traced(result)):
+            return result
+        if obstacle := self._tracing_obstacle():  # then `raftkit why` would find no line either
+            return replace(
+                result, failure=replace(failure, watch_note=f"no source is shown, because {obstacle}")
+            )
+        return replace(result, failure=replace(failure, is_watch_deferred=True))
+
+    def _tracing_obstacle(self) -> str:
+        """Say why no run of this lab can be traced; nothing if no reason is known yet."""
+        raft = raft_beside(self.package)
+        if raft is None or not has_make(raft.path.parent):
+            return "the module has no Raft with a Make function"
+        # Tests that use no Raft have no twin for checks either, and can still be traced.
+        return self.program.why_untapped if self.program.skipped_checks else ""
 
 
 def extent_of_check(run: GoTestRun, mode: RunMode) -> CheckedRun:

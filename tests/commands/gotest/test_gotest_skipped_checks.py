@@ -8,12 +8,13 @@ import pytest
 from test_tapped_trace import election, tapped
 
 from raftkit.errors import ContractError
-from raftkit.model import RunMode
+from raftkit.model import Failure, RunMode, Verdict
 from raftkit.runner.gotest import tapped_build
 from raftkit.runner.gotest.check_names import all_checks, message_checks
 from raftkit.runner.gotest.tracing import taps
 from raftkit.runner.gotest.tracing.rule_check import check_rules
 from raftkit.runner.gotest.tracing.tap_reader import NoTrace
+from raftkit.runs.gotest import worker
 from raftkit.support.paths import impls_dir
 
 
@@ -53,3 +54,22 @@ def test_a_lab_that_cannot_be_tapped_skips_every_check_if_it_has_a_raft(monkeypa
     monkeypatch.setattr(tapped_build, "build_with_taps", Mock(side_effect=ContractError("does not compile")))
     build = tapped_build.build_tapped(Mock(folder=Path(package)), RunMode(), Path("tests"))
     assert (build.program, build.skipped_checks) == (None, expected)
+
+
+@pytest.mark.parametrize(
+    ("make", "why_untapped", "note"),
+    [
+        ("Make", "", ""),
+        ("NewRaft", "", "no source is shown, because the module has no Raft with a Make function"),
+        ("Make", "it does not compile", "no source is shown, because it does not compile"),
+    ],
+)
+def test_a_line_is_promised_only_if_the_lab_can_be_traced(monkeypatch, tmp_path, make, why_untapped, note):
+    (tmp_path / "raft.go").write_text(f"package raft\n\nfunc {make}() {{}}\n")
+    monkeypatch.setattr(worker, "raft_beside", lambda package: Mock(path=tmp_path / "raft.go"))
+    monkeypatch.setattr(worker, "_warnings", lambda *_: ())
+    program = Mock(why_untapped=why_untapped, skipped_checks=all_checks() if why_untapped else frozenset())
+    ending = Mock(verdict=Verdict.FAILED, failure=Failure(kind="TestFailed", summary="no agreement"))
+    runs = worker.GoTestWorker(Mock(), program, defers_causes=True)
+    failure = runs._result(Mock(mode=RunMode()), Mock(ending=ending, is_harsh=False), ()).failure
+    assert (failure.is_watch_deferred, failure.watch_note) == (not note, note)
