@@ -359,7 +359,9 @@ class FieldReading:
         For a log that begins at 0, the commit index must begin at -1: one that begins at 0 may count the entries.
         """
         if not self.begins_at_zero:
-            return True
+            # If all AppendEntries follow index -1, the log may begin at 0 or at 1. Only a dummy entry tells which.
+            followed = {call.named_index for each in self._samples if (call := each.call) and call.is_append}
+            return followed != {-1} or any(map(self._has_dummy, self._shapes))
         return bool(self._new_values().get(self.paths.get(Field.COMMIT, ""), -1) == -1)
 
     def _new_values(self) -> Mapping[str, Any]:

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from watching import accusations, go_lab, marked, watch
+from watching import accusations, edited, go_lab, marked, watch
 
 from raftkit.field_rules.recording.variables import Field
 from raftkit.model import Verdict
@@ -23,6 +23,24 @@ FROM_ZERO = (
     ("SnapshotIndex: args.LastIncludedIndex", "SnapshotIndex: args.LastIncludedIndex + 1"),
 )
 ASKS_FOR_BOTH = ("return term > own", "return term > own && index >= last")
+
+
+@pytest.mark.parametrize(("previous", "is_read"), [("prev", True), ("-1", False)])
+def test_no_log_end_is_stated_until_the_run_shows_where_logs_begin(
+    tmp_path: Path, previous: str, is_read: bool
+) -> None:
+    sends_no_entry = ("prev, prev_term, entries, self.commit_index", f"{previous}, prev_term, [], 0")
+    accepts_all = (
+        "self._follow(args.term)\n            # Rule 2",
+        "self._follow(args.term)\n"
+        "            return AppendEntriesReply(self.current_term, True)\n            # Rule 2",
+    )
+    sends_once = ("if self.next_index[peer] <= self.log.last_index:", "if False:")
+    history = watch(
+        edited(tmp_path, sends_no_entry, accepts_all, sends_once), "TestOneCommand", tmp_path
+    ).history()
+    assert history.layout.reads_log is is_read
+    assert any("log ends at index" in text for text in accusations(history)) is is_read
 
 
 @pytest.mark.nightly
