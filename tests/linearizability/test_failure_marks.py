@@ -169,3 +169,25 @@ def test_a_timeout_in_jepsens_log(tmp_path: Path) -> None:
     lines = ["0 :invoke :write 1", "0 :fail :write 1 :timeout", "1 :invoke :read nil", "1 :ok :read 1"]
     (tmp_path / "history").write_text("\n".join(lines).replace(" ", "\t"))
     assert linearizable(str(tmp_path / "history")) == UNKNOWN
+
+
+@pytest.mark.parametrize(
+    ("mark", "code"),
+    [
+        ({"status": "NO_ERROR"}, FAILS),
+        ({"error": "NA"}, FAILS),
+        ({"error": "StatusCode.OK"}, FAILS),
+        ({"err": "fine"}, UNKNOWN),
+    ],
+    ids=str,
+)
+@pytest.mark.parametrize("stale", [1, ""])
+def test_a_word_for_success_hides_no_stale_read(tmp_path: Path, mark: Row, code: int, stale: Any) -> None:
+    assert exit_code(tmp_path, put(1, **mark), put(2, **mark), get(stale, **mark)) == code
+
+
+@pytest.mark.parametrize(
+    ("usual", "mark"), [({"error": None}, {"error": {}}), ({"index": 1}, {"index": -1})], ids=str
+)
+def test_an_empty_error_or_a_negative_index_may_mark_a_failure(tmp_path: Path, usual: Row, mark: Row) -> None:
+    assert exit_code(tmp_path, put(1, **usual), put(2, **mark), get(1, **usual)) == UNKNOWN

@@ -49,8 +49,18 @@ def apply_marks(requests: list[FileOperation], initial: str) -> None:
         name for kind in Kind if kind is not Kind.GET for name in usual[kind] if not is_mark_field(name)
     }
 
+    # If a field says that every operation has failed, one of its values probably is an unknown word for success.
+    failures = Counter(
+        name
+        for request in requests
+        for name, value in request.fields
+        if read_mark(name, value) is OutcomeMark.FAILED
+    )
+    always_failed = [name for name, count in failures.items() if count == len(requests)]
+
     for request in requests:
         marks = _marks_of(request, constant, usual[request.action.kind])
+        marks |= dict.fromkeys(always_failed, OutcomeMark.UNCLEAR)
         if request.answer is False or (request.action.kind is Kind.GET and not request.answer):
             # An unknown field of a write, such as "ttl", may explain why its value is gone.
             marks |= dict.fromkeys(unknown_of_writes, OutcomeMark.UNCLEAR)
@@ -140,7 +150,8 @@ def _strict_readings(request: FileOperation, mark: OutcomeMark) -> tuple[FileOpe
 
     match request.action.kind:
         case Kind.GET:
-            has_no_answer = mark is OutcomeMark.FAILED or (
+            # Go gives a failed read an empty value. One with another value may not have failed after all.
+            has_no_answer = (mark is OutcomeMark.FAILED and not request.answer) or (
                 mark is OutcomeMark.FALSE and request.answer is msgspec.UNSET
             )
             return () if has_no_answer else (as_written,)

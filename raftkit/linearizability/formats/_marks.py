@@ -35,8 +35,10 @@ _DESCRIPTIVE_FIELD = re.compile(
 )
 _TRUE = frozenset({"true", "yes", "1"})
 _FALSE = frozenset({"false", "no", "0"})
-_EMPTY = frozenset({"", "null", "nil", "none", "nan"})
-_SUCCESS = re.compile(r"ok|okay|success|successful|succeeded|done|completed|committed|20[014]")
+_EMPTY = frozenset({"", "null", "nil", "none", "nan", "na"})
+_SUCCESS = re.compile(
+    r"(status)?(code)?ok|okay|success|successful|succeeded|done|completed|committed|noerror|errnone|20[014]"
+)
 _TIMEOUT = re.compile(r".*(timeout|timedout|deadline).*|info|unknown|indeterminate|(err)?maybe|408|504")
 _NOT_FOUND = re.compile(r".*(notfound|nokey|nosuch|notexist|missing|absent|keyerror).*|404")
 _FAILURE = re.compile(
@@ -54,7 +56,8 @@ def extra_fields(fields: Iterable[tuple[Any, Any]]) -> Fields:
     return tuple(
         (str(name), show_value(value))
         for name, value in fields
-        if not _DESCRIPTIVE_FIELD.fullmatch(_word(str(name)))
+        # A client may write -1 for the index of an operation that has failed.
+        if not _DESCRIPTIVE_FIELD.fullmatch(_word(str(name))) or show_value(value) == "-1"
     )
 
 
@@ -97,7 +100,11 @@ def read_mark(name: str, value: str) -> OutcomeMark:
         return OutcomeMark.TIMED_OUT if word in _TRUE and not is_duration else OutcomeMark.UNCLEAR
 
     if _ERROR_FIELD.fullmatch(field):
-        if word in _FALSE | _EMPTY or word == "noerror" or _SUCCESS.fullmatch(word):
+        if value == "{}":
+            return (
+                OutcomeMark.UNCLEAR
+            )  # Go and JavaScript encode an error like this, and others the lack of one
+        if word in _FALSE | _EMPTY or _SUCCESS.fullmatch(word):
             return OutcomeMark.NONE
         mark = _read_word(word)
         return OutcomeMark.FAILED if mark is OutcomeMark.UNCLEAR else mark
