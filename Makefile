@@ -15,7 +15,7 @@ help:
 	@sed -n 's/^# \{0,1\}//p' Makefile | head -3
 	@echo "make test-ci    the quick tests, and the slow ones that are not marked nightly"
 	@echo "make test-slow  those of them that make test leaves out"
-	@echo "make test-all   every test, and the lowest dependencies; or one part of that: make test-all SHARD=2/4"
+	@echo "make test-all   every test, and the lowest dependencies; or one part of that: make test-all SHARD=2/5"
 	@echo "make durations  record the time of slow tests: make durations TESTS=tests/oracles"
 	@echo "make digests    record the runs of some seeds, after a change that gives them other runs"
 	@echo "make coverage   which branches the tests take; needs Python 3.14 or newer"

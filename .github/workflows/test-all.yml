@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false # a failure in one shard must not hide those of the others
       matrix:
-        shard: [1/4, 2/4, 3/4, 4/4]
+        shard: [1/5, 2/5, 3/5, 4/5, 5/5]
     steps:
       - uses: actions/checkout@v6
       - uses: mamba-org/setup-micromamba@v2 # for the oldest and the newest Python, uv and Delve
