@@ -96,6 +96,11 @@ def is_confirmed(convention: Convention, reader: CallReader, subject: Subject) -
     return True
 
 
+def doubted_in_side_runs(reader: CallReader) -> list[Convention]:
+    """Return the conventions for want of which a clone was not asked, or its answer not believed."""
+    return [convention for convention, answer in _OF_REPLIES.items() if answer in reader.reply_forms.doubted]
+
+
 def _has_unconfirmed_reply(convention: Convention, reader: CallReader, subject: Subject) -> bool:
     kind, is_yes = _OF_REPLIES[convention]
     for reply in reader.reply_forms.unconfirmed(kind, is_yes=is_yes):

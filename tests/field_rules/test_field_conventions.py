@@ -122,3 +122,24 @@ def test_a_first_leader_without_an_election_fails_only_if_another_server_stands_
     )
     result = run_and_explain(request)
     assert (result.failure and result.failure.kind, skipped_checks_of(result.not_judged)) == (kind, skipped)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("code", "is_failure"), [("0", True), ("time.monotonic_ns() // 1000 % 999", False)])
+def test_a_clone_whose_reply_has_an_unconfirmed_form_counts_as_a_skipped_check(tmp_path, code, is_failure):
+    edits = {
+        "    vote_granted: bool": "    vote_granted: bool\n    code: int",
+        "RequestVoteReply(self.current_term, is_granted)": f"RequestVoteReply(self.current_term, is_granted, {code})",
+        "state = (self.current_term, self.voted_for,": "state = (self.current_term, None,",
+    }
+    suite = default_tests()["TestPersist12C"].suite
+    request = RunRequest(
+        suite=suite,
+        test="TestPersist12C",
+        implementation=str(raft_of(edits, tmp_path)),
+        seed=1,
+        limits=Limits(),
+    )
+    result = run_and_explain(request)
+    assert result.verdict.is_failure == is_failure
+    assert ("saved_first" in skipped_checks_of(result.not_judged)) != is_failure

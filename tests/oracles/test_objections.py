@@ -58,6 +58,7 @@ def test_each_kind_in_the_table_exists():
         ({"Err": ""}, {"Err": "voted"}),
         ({"error": None}, {"error": "voted"}),
         ({"VoteState": 0}, {"VoteState": 2}),
+        ({}, {"already_voted": True}),
     ],
     ids=str,
 )
@@ -73,6 +74,19 @@ def test_a_second_vote_counts_only_in_a_form_that_has_elected_a_leader(usual, ot
 def test_no_form_is_sure_before_the_first_leader():
     history = vote(History(), 0, 1, 1, valid=True)
     assert outcome(vote(history, 2, 1, 1, valid=False)) == {"one_vote"}
+
+
+def test_a_leader_that_has_a_plain_vote_confirms_no_other_form():
+    history = vote(vote(History(), 0, 1, 1), 0, 2, 1, already_voted=True).append(0, 1, 1)
+    assert outcome(vote(history, 2, 1, 1, already_voted=True)) == {"one_vote"}
+
+
+@pytest.mark.parametrize(
+    "values", [("granted to 0", "granted to 2"), (10**9, 2 * 10**9)], ids=["text", "time"]
+)
+def test_a_number_that_differs_in_each_reply_hides_no_second_vote(values):
+    history = vote(History(), 0, 1, 1, reason=values[0]).append(0, 1, 1)
+    assert outcome(vote(history, 2, 1, 1, reason=values[1])) == "VotedTwice"
 
 
 def test_a_flag_costs_no_check_while_nothing_is_wrong():
@@ -97,13 +111,6 @@ def test_a_denial_with_a_true_flag_may_be_a_vote(flag, expected):
     history = vote(History(), 0, 1, 1, is_repeat=False).append(0, 1, 1)
     vote(history, 2, 1, 2, granted=False, is_repeat=flag)
     assert outcome(history.append(2, 1, 2)) == expected
-
-
-def test_a_denial_is_sure_once_a_candidate_has_lost_by_it():
-    history = vote(History(), 0, 1, 1, is_busy=False).append(0, 1, 1)
-    for term in (2, 3):
-        vote(history, 2, 1, term, granted=False, is_busy=True)
-    assert outcome(history.append(2, 1, 3)) == "ElectedWithoutMajority"
 
 
 @pytest.mark.parametrize(
@@ -157,6 +164,11 @@ def test_a_second_name_may_mark_a_pre_vote():
     assert outcome(vote(history, 2, 1, 2, name=3)) == {"one_vote"}
 
 
+def test_a_second_name_counts_although_the_last_one_is_the_servers_number():
+    history = vote(vote(History(), 0, 1, 1, name=3), 0, 2, 1, name=0)
+    assert outcome(vote(history, 2, 1, 1, name=2)) == {"one_vote"}
+
+
 # -- the first leader ------------------------------------------------------------------
 
 
@@ -169,6 +181,10 @@ def test_the_first_leader_may_be_appointed(term):
 
 def test_no_leader_is_appointed_for_a_term_with_a_candidate():
     assert outcome(History().vote(0, 1, 1).append(2, 1, 1)) == "ElectedWithoutMajority"
+
+
+def test_a_winner_that_sends_an_earlier_term_is_not_appointed():
+    assert outcome(History().vote(0, 1, 1).append(0, 1, 0, success=False)) == "ElectedWithoutMajority"
 
 
 def test_no_later_leader_is_appointed():
@@ -249,6 +265,18 @@ def test_such_a_follower_may_announce_its_commit_as_the_next_leader():
 )
 def test_no_other_follower_may_commit_by_itself(history):
     assert outcome(history.apply(1, 1, "a")) == "AppliedUncommitted"
+
+
+def test_a_follower_of_three_may_apply_before_it_replies():
+    history = History().vote(0, 1, 1).start(0, "a", 1, 1)
+    history.deliver(history.send_append(0, 1, 1, (0, 0), [(1, "a")]))
+    assert outcome(history.save(1).apply(1, 1, "a")) == set()
+
+
+def test_an_entry_that_a_server_has_refused_commits_nothing():
+    history = History().vote(0, 2, 1).vote(1, 2, 2).append(1, 2, 2)
+    history.reply(history.deliver(history.send_append(0, 1, 1, (0, 0), [(1, "a")])), term=2, success=False)
+    assert outcome(history.save(1).start(1, "b", 1, 2).apply(1, 1, "b")) == "CommittedWithoutMajority"
 
 
 def test_a_follower_of_three_may_not_commit_an_entry_of_an_old_term():

@@ -81,7 +81,7 @@ def _may_commit_count_otherwise(history: History) -> bool:
         if mark.state.commit is not None and (index := _applied_index(history, mark)) is not None
     ]
     if leads and min(leads) >= 0:
-        return min(leads) > 0
+        return min(leads) == 1
     return first.commit is not None and first.log is not None and first.commit != first.log.base
 
 

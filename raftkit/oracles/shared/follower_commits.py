@@ -4,22 +4,26 @@ Among three servers, a leader and one follower are a majority. So once both have
 it is committed (Raft §5.3), and the follower is the first to know. Among five, the same code loses entries.
 """
 
+from collections.abc import Iterator
+
 from raftkit.model import MS
 from raftkit.model.promise import Promise, PromiseKind
 from raftkit.oracles.shared.possible_matches import first_own_index
 from raftkit.oracles.shared.record import Record
 from raftkit.trace import Started
+from raftkit.trace.messages import AppendRequest
 
 START_NS = 20 * MS
 """The trace shows only when ``start`` returns. A save this shortly before may be the one in that call."""
 
 
 class FollowerCommits:
-    """Follows what leaders have saved of their own entries."""
+    """Follows what leaders have saved of their own entries, and what followers have accepted."""
 
     def __init__(self) -> None:
         # By term: the index of the first command after the leader's last save, and the moment of its ``start``.
         self._unsaved: dict[int, tuple[int, int]] = {}
+        self._accepted: dict[tuple[int, int], int] = {}  # by follower and term: the highest index
 
     def on_started(self, record: Record, event: Started) -> None:
         """Note a command that its leader may not have saved yet."""
@@ -28,6 +32,25 @@ class FollowerCommits:
         earlier = self._unsaved.get(event.term)
         if earlier is None or record.saved_since(event.server, earlier[1]):
             self._unsaved[event.term] = record.numbering.in_messages(event.index), record.reader.now
+
+    def on_accepted(self, follower: int, append: AppendRequest) -> None:
+        """Note a request that a follower has not refused. Its leader need not get that reply."""
+        key = follower, append.term
+        self._accepted[key] = max(append.last_index, self._accepted.get(key, -1))
+
+    def entries_from_leaders(self, record: Record, follower: int, index: int) -> Iterator[tuple[int, int]]:
+        """Yield index and term of each entry that would commit ``index``, and that a follower has from its creator.
+
+        An entry that only a later leader has brought is one of an old term there (Figure 8).
+        """
+        arrivals = record.arrivals[follower]
+        for term in sorted(arrivals.leaders, reverse=True):
+            own_index = first_own_index(record, term, index)
+            if (own_index, term) not in arrivals.entries:
+                continue
+            is_accepted = self._accepted.get((follower, term), -1) >= own_index
+            if is_accepted or _is_handling(record, follower, own_index, term):
+                yield own_index, term
 
     def missing_save(self, record: Record, follower: int, index: int, term: int) -> Promise | None:
         """Return the save that the follower or its leader seems to owe for an entry; None if both have made theirs."""
@@ -46,16 +69,11 @@ class FollowerCommits:
         return None
 
 
-def entries_from_leaders(record: Record, follower: int, index: int) -> list[tuple[int, int]]:
-    """Return index and term of each entry that would commit ``index``, and that a follower has got from its creator."""
-    arrivals = record.arrivals[follower]
-    entries = []
-    later_leader_at = None
-    for term in sorted(arrivals.leaders, reverse=True):
-        own_index = first_own_index(record, term, index)
-        arrival = arrivals.entries.get((own_index, term))
-        # An entry that only a later leader has brought is one of an old term there (Figure 8).
-        if arrival is not None and (later_leader_at is None or arrival < later_leader_at):
-            entries.append((own_index, term))
-        later_leader_at = min(arrivals.leaders[term], later_leader_at or arrivals.leaders[term])
-    return entries
+def _is_handling(record: Record, follower: int, index: int, term: int) -> bool:
+    """Whether a follower has yet to answer a request that reaches an index. It may apply before it replies."""
+    for call in record.calls.values():
+        if call.target == follower and call.append and call.term == term and call.append.last_index >= index:
+            is_running = call.reply is None or call.copies_under_way > 0
+            if call.delivered_at >= 0 and is_running:
+                return True
+    return False

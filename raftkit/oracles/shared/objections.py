@@ -4,7 +4,7 @@ from collections import defaultdict
 
 from raftkit.model import Failure, NotJudged, Remark
 from raftkit.oracles.shared.record import Record
-from raftkit.trace.conventions import Convention, Subject, is_confirmed
+from raftkit.trace.conventions import Convention, Subject, doubted_in_side_runs, is_confirmed
 
 _VOTE = (Convention.GRANT_IS_A_VOTE, Convention.SENDER_IS_CANDIDATE)
 _ACCEPTANCE = (Convention.SUCCESS_ACCEPTS,)
@@ -14,6 +14,8 @@ _COMMIT = (Convention.FAILURE_REFUSES, Convention.INDEX_0_IS_NO_ENTRY)
 RESTS_ON: dict[str, tuple[Convention, ...]] = {
     "ElectedWithoutMajority": (Convention.FIRST_LEADER_IS_ELECTED, Convention.DENIAL_IS_NO_VOTE),
     "VotedTwice": _VOTE,
+    "VoteNotKept": _VOTE,
+    "VoteNotSaved": _VOTE,
     "AskedAfterVoting": _VOTE,
     "VotedForOutdatedLog": (*_VOTE, *_ACCEPTANCE, *_INDEXES),
     "TermWentBack": (*_VOTE, *_ACCEPTANCE),
@@ -76,8 +78,11 @@ class Objections:
 
     @property
     def not_judged(self) -> tuple[NotJudged, ...]:
-        """The conventions because of which an objection was dropped."""
+        """The conventions because of which an objection was dropped, or a clone could not check a save."""
+        skipped = {convention: dict(oracles) for convention, oracles in self._dropped.items()}
+        for convention in doubted_in_side_runs(self._record.reader):
+            skipped.setdefault(convention, {})["saved_first"] = None
         return tuple(
             NotJudged(what=convention.wanted, instead=convention.seen, oracles=tuple(oracles))
-            for convention, oracles in self._dropped.items()
+            for convention, oracles in skipped.items()
         )

@@ -47,14 +47,19 @@ def _failure_of_servers(run: SimulatedRun) -> Failure | None:
     if isinstance(run.request.purpose, ForDebugger | ForCheck):
         return None
     if run.request.mode.oracles is OracleSet.ALL:
-        return (
-            _failure_after_kill(run)
-            or _failure_of_first_leader(run)
-            or run.promises.find_broken(run.request, run.test)
-        )
+        return _failure_after_kill(run) or _failure_of_first_leader(run) or _broken_promise(run)
     if run.edition.tester.is_of_course:
         return stuck_kill(_kill_servers(run, measures_memory=False))
     return None
+
+
+def _broken_promise(run: SimulatedRun) -> Failure | None:
+    """Return what clones show. They rest on the same conventions as the oracle of that rule."""
+    failure = run.promises.find_broken(run.request, run.test)
+    if failure is None:
+        return None
+    oracle = "one_vote" if failure.kind == "VotedTwice" else "saved_first"
+    return failure if run.oracle_runner.objections.stands(oracle, failure) else None
 
 
 def _failure_of_first_leader(run: SimulatedRun) -> Failure | None:

@@ -17,6 +17,9 @@ class Elections:
         self.names: dict[int, int] = {}
         self._has_second_name = False
         self._terms: dict[int, set[int]] = defaultdict(set)  # in which each server has asked
+        self._terms_of_former_candidates: set[int] = (
+            set()
+        )  # whose leaders had asked for votes before they led
 
     def on_asked(self, call: Call, term: int) -> None:
         """Take a RequestVote that is not surely a PreVote."""
@@ -26,6 +29,11 @@ class Elections:
             self._has_second_name |= self.names.get(call.source, name) != name
             self.names[call.source] = name
 
+    def on_new_leader(self, server: int, term: int) -> None:
+        """Take the first sign that a server leads a term."""
+        if self._terms.get(server):
+            self._terms_of_former_candidates.add(term)
+
     def are_names_sure(self, leaders: set[tuple[int, int]]) -> bool:
         """Return whether each request surely asks for its own sender, given each leader with its term.
 
@@ -34,13 +42,13 @@ class Elections:
         """
         renamed = {server for server, name in self.names.items() if name != server}
         has_won = any(server in renamed and term in self._terms[server] for server, term in leaders)
-        return not renamed or (has_won and not self._has_second_name)
+        return not self._has_second_name and (has_won or not renamed)
 
     def may_be_appointed(self, term: int, leaders: set[tuple[int, int]]) -> bool:
         """Return whether all servers may have begun with their votes for the leader of this term.
 
-        That is safe if no candidate ever stands in this term, and it is possible only for the first leader.
+        That is safe if no candidate ever stands in this term, and it is possible only for a leader from the start.
         """
         has_candidate = any(min(terms) <= term for terms in self._terms.values() if terms)
         has_earlier_leader = any(led < term for _, led in leaders)
-        return not has_candidate and not has_earlier_leader
+        return not (has_candidate or has_earlier_leader or term in self._terms_of_former_candidates)

@@ -16,6 +16,8 @@ from raftkit.trace.messages import MessageKind, key_of, normalize_name
 
 _STATUS = re.compile("(state|status|code|err|error|result|reason|outcome|valid|^ok)$")
 """In the names of numbers and texts that may be enums. Any other number may be an index, and any other text a name."""
+LARGEST_ENUM = 1000
+"""The codes of HTTP are smaller."""
 
 
 class ReplyForm(NamedTuple):
@@ -38,14 +40,21 @@ class UnconfirmedReply(NamedTuple):
 
 def other_flags(reply: Any, answer: str) -> tuple[tuple[Any, Any], ...]:
     """Return the flags and enums of a reply, except for its ``answer``: ``vote_granted`` or ``success``."""
-    if type(reply) is not dict:
-        return ()
-    others = _other_keys(tuple(reply), answer)
-    return tuple(
-        (key, reply[key])
-        for key, may_be_enum in others
-        if type(reply[key]) is bool or (may_be_enum and isinstance(reply[key], int | str | None))
-    )
+    flags: list[tuple[object, object]] = []
+    for key, may_be_enum in _other_keys(tuple(reply), answer) if type(reply) is dict else ():
+        value = reply[key]
+        if type(value) is bool:
+            flags.append((key, value))
+        elif may_be_enum and isinstance(value, int | str | None):
+            flags.append((key, _as_enum(value)))
+    return tuple(flags)
+
+
+def _as_enum(value: int | str | None) -> int | str | None:
+    """Leave out what differs from reply to reply: the numbers in "granted to 2 in term 7", or a time."""
+    if isinstance(value, str) and not value.isdecimal():
+        return re.sub(r"\d+", "", value)
+    return min(value, LARGEST_ENUM) if isinstance(value, int) else value
 
 
 @lru_cache(maxsize=4096)
@@ -72,44 +81,50 @@ class ReplyForms:
 
     Attributes:
         has_flags: Whether any reply has had another flag. Until then, ``on_request`` need not be called.
+        doubted: The answers of which ``is_sure`` has said no, each with the kind of its request.
     """
 
     def __init__(self) -> None:
         self.has_flags = False
+        self.doubted: set[tuple[MessageKind, bool]] = set()
         self._confirmed: set[ReplyForm] = set()
         # By form, and then by caller, replier and term: the highest index that such a request has reached.
         self._unconfirmed: dict[ReplyForm, dict[tuple[int, int, int], int]] = defaultdict(dict)
-        # By kind, caller and term: the forms of the votes, or of the replies that have accepted entries.
-        self._yeses: dict[tuple[MessageKind, int, int], set[ReplyForm]] = defaultdict(set)
-        self._first_commits: dict[int, int] = {}  # by term, in the first request whose entries were accepted
-        self._refusals: dict[tuple[int, int], tuple[ReplyForm, Call]] = {}  # the last, by caller and replier
+        # By kind, caller and term: the forms of the votes, or of the replies that have accepted entries. None is
+        # a yes without any flag.
+        self._yeses: dict[tuple[MessageKind | None, int, int], set[ReplyForm | None]] = defaultdict(set)
+        self._first_commits: dict[
+            int, int
+        ] = {}  # by term, in the first request that was accepted with a flag
+        self._refusals: dict[tuple[int, int], tuple[ReplyForm, Call]] = {}  # by leader and follower
 
     def on_replied(self, call: Call, reply: Any, reply_term: int | None, *, is_yes: bool) -> None:
         """Take the reply to a RequestVote or an AppendEntries."""
         form = _form_of(call, reply, is_yes=is_yes)
-        if form is None or call.term is None or call.proves_nothing:
+        if call.term is None or (call.append is None and call.proves_nothing):
+            return
+        if is_yes and not call.is_heartbeat:
+            self._yeses[call.kind, call.source, call.term].add(form)
+        if form is None:
             return
         self.has_flags = True
-        if not is_yes:
+        if call.is_append and not is_yes:
             self._refusals[call.source, call.target] = form, call
-        elif not call.is_heartbeat:
-            self._yeses[form.kind, call.source, call.term].add(form)
-            if call.leader_commit is not None:
-                self._first_commits.setdefault(call.term, call.leader_commit)
+        elif call.leader_commit is not None:
+            self._first_commits.setdefault(call.term, call.leader_commit)
         if form not in self._confirmed:
             key = call.source, call.target, max(call.term, reply_term or 0)
             reached = self._unconfirmed[form]
             reached[key] = max(call.last_index or 0, reached.get(key, 0))
 
     def on_request(self, call: Call, term: int) -> None:
-        """Take a request of a candidate or a leader, which may show how it has read the replies so far."""
+        """Take a leader's request, which may show how it has read the replies so far.
+
+        Nothing confirms a denied vote: a candidate may lose with a vote, and win without it.
+        """
         refusal = self._refusals.get((call.source, call.target))
-        if refusal is not None and _has_given_in(refusal[1], call):
+        if refusal is not None and _goes_back(refusal[1], call):
             self._confirm(refusal[0])
-        if not call.is_append:
-            return
-        if refusal is not None and refusal[1].is_vote_request:
-            del self._refusals[call.source, call.target]  # it has won, perhaps by this very reply
         self._confirm_only_yes(MessageKind.REQUEST_VOTE, call.source, term)
         commit = call.leader_commit
         if commit is not None and commit > self._first_commits.get(term, commit):
@@ -118,17 +133,21 @@ class ReplyForms:
     def _confirm_only_yes(self, kind: MessageKind, leader: int, term: int) -> None:
         """A leader has won or committed. If all replies that said yes had one form, it has counted that form."""
         forms = self._yeses.get((kind, leader, term), ())
-        if len(forms) == 1:
-            self._confirm(*forms)
+        for form in forms if len(forms) == 1 else ():
+            if form is not None:
+                self._confirm(form)
 
     def _confirm(self, form: ReplyForm) -> None:
         self._confirmed.add(form)
         self._unconfirmed.pop(form, None)
 
     def is_sure(self, call: Call, reply: Any, *, is_yes: bool) -> bool:
-        """Return whether a reply surely means its answer."""
+        """Return whether a reply surely means its answer. If not, a side run cannot rest on it."""
         form = _form_of(call, reply, is_yes=is_yes)
-        return form is None or form in self._confirmed
+        if form is None or form in self._confirmed:
+            return True
+        self.doubted.add((form.kind, is_yes))
+        return False
 
     def unconfirmed(self, kind: MessageKind, *, is_yes: bool) -> Iterator[UnconfirmedReply]:
         """Yield the replies with this answer that may mean the opposite."""
@@ -138,10 +157,10 @@ class ReplyForms:
                     yield UnconfirmedReply(form, caller, replier, term, last_index)
 
 
-def _has_given_in(refused: Call, request: Call) -> bool:
-    """Return whether a request shows that its sender has taken an earlier one for refused."""
-    if refused.is_vote_request:
-        return request.is_vote_request and request.term != refused.term
-    if request.term != refused.term or request.prev_index is None or refused.prev_index is None:
+def _goes_back(refused: Call, request: Call) -> bool:
+    """Return whether a leader has got the reply to one request, and begins the next one earlier in its log."""
+    if refused.answer is None or request.term != refused.term:
+        return False
+    if request.prev_index is None or refused.prev_index is None:
         return False
     return request.prev_index < refused.prev_index
