@@ -93,12 +93,13 @@ def test_a_vote_may_name_its_candidate_in_any_way(name, nobody, mistakes, tmp_pa
     edits = {
         "voted_for: int | None = None": f"voted_for = {nobody}",
         "voted_for = None": f"voted_for = {nobody}",
+        "tuple[int, int | None, int": "tuple[int, Any, int",  # a clone must read the saved vote
         "voted_for = self._me": f"voted_for = {name.format('self._me')}",
         "voted_for = args.candidate_id": f"voted_for = {name.format('args.candidate_id')}",
         "(None, args.candidate_id)": f"({nobody}, {name.format('args.candidate_id')})",
         FOLLOWS: f"self.voted_for = {nobody}; {FOLLOWS}" if mistakes else FOLLOWS,
     }
-    run = run_with_fields(raft_of(edits, tmp_path), "TestReElection2A")
+    run = run_with_fields(raft_of(edits, tmp_path), "TestFailAgree2B")
     assert (run.mistakes(), run.check().left_out) == (mistakes, "")
 
 

@@ -70,10 +70,6 @@ SAFE = {
             self._ticker_wakes.notify()  #""",
         },
     ),
-    "match indexes are lengths, with a dummy entry": (
-        "TestRejoin2B",
-        MATCHES_AS_LENGTHS | {"*(self.match_index[peer] for": "*(self.match_index[peer] - 1 for"},
-    ),
     "a candidate that gives up clears its own vote": (
         VOTES,
         {FOLLOWS: f"if self.role == CANDIDATE:\n            self.voted_for = None\n        {FOLLOWS}"},
@@ -136,6 +132,15 @@ def test_a_safe_departure_is_no_finding(test, edits, tmp_path):
         [],
         "",
     )
+
+
+@pytest.mark.slow
+def test_match_indexes_that_are_lengths_are_skipped(tmp_path):
+    edits = MATCHES_AS_LENGTHS | {"*(self.match_index[peer] for": "*(self.match_index[peer] - 1 for"}
+    run = run_with_fields(raft_of(edits, tmp_path), "TestRejoin2B", oracles=OracleSet.LAB)
+    check = run.check()
+    assert (run.result.verdict, check.steps, check.has_skipped) == (Verdict.PASSED, (), True)
+    assert "wrong_commits" in check.rules
 
 
 @pytest.mark.slow

@@ -141,7 +141,9 @@ BUGS = {
     Breach.MAJORITY_IGNORED: Bug(
         "self.log.term_at(index) == self.current_term:", "self.log.term_at(index) < self.current_term:"
     ),
-    Breach.FOLLOWER_COMMITTED: Bug("min(args.leader_commit, prev + len(entries))", "prev + len(entries)"),
+    Breach.FOLLOWER_COMMITTED: Bug(
+        "min(args.leader_commit, prev + len(entries))", "prev + len(entries)", "TestFourServers"
+    ),
     Breach.COMMIT_IGNORED: Bug(
         "min(args.leader_commit, prev + len(entries))", "min(args.leader_commit, len(entries))"
     ),

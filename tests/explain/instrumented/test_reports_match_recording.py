@@ -145,7 +145,7 @@ def may_spin(bug: Any, source: str) -> bool:
 @pytest.mark.parametrize(
     "sample",
     [
-        pytest.param(Sample(seed=33871, bugs=5, crashes=2, sentences=2, helpers=1), id="few"),
+        pytest.param(Sample(seed=2029248, bugs=5, crashes=2, sentences=2, helpers=1), id="few"),
         pytest.param(
             Sample(seed=2, bugs=30, crashes=2, sentences=2, helpers=1), id="many", marks=pytest.mark.nightly
         ),

@@ -34,6 +34,9 @@ def test_nothing_is_blamed_in_a_storm(implementation: Path, tmp_path: Path) -> N
     if implementation.stem == "reuses_its_slots":  # its list is not its log, and the run must show that
         assert find_doubts(history).keys() == {Field.LOG}
         assert check_fields(run.recording, run.events).steps == ()
+    elif implementation.stem in ("answers_by_calls", "fetches_its_entries"):
+        # No reply to AppendEntries shows which follower a slot stands for.
+        assert (accusations(history), find_doubts(history).keys()) == ([], {Field.MATCH})
     else:
         assert (accusations(history), find_doubts(history)) == ([], {})
 
