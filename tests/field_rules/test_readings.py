@@ -6,10 +6,12 @@ from msgspec import structs
 
 from raftkit.field_rules.check import CHECKED_RULES
 from raftkit.field_rules.recording.doubts import find_doubts
+from raftkit.field_rules.recording.records import Emitted
 from raftkit.field_rules.recording.variables import Field
+from raftkit.field_rules.rules.applying import wrong_applies
 from raftkit.model import OracleSet, Verdict
 from raftkit.support.paths import impls_dir
-from raftkit.trace import RpcReplied, RpcSent
+from raftkit.trace import Applied, RpcReplied, RpcSent
 
 pytestmark = pytest.mark.slow
 
@@ -146,3 +148,14 @@ def test_a_wrong_index_in_requests_for_votes_casts_no_doubt_on_the_log(tmp_path)
     edits = {"self._me, last, self.log.term_at(last))": "self._me, last + 1, self.log.term_at(last))"}
     run = run_with_fields(raft_of(edits, tmp_path), "TestRejoin2B", oracles=OracleSet.LAB)
     assert find_doubts(run.history()) == {}
+
+
+@pytest.mark.slow
+def test_an_entry_that_only_the_recording_has_missed_is_no_gap(tmp_path):
+    run = run_with_fields(raft_of({}, tmp_path), "TestBasicAgree2B")
+    lines = {line for line, event in enumerate(run.events, 1) if type(event) is Applied and event.index == 2}
+    records = run.recording.records
+    kept = [record for record in records if type(record) is not Emitted or record.line not in lines]
+    assert len(kept) < len(records)
+    records[:] = kept
+    assert [*wrong_applies(run.history())] == []

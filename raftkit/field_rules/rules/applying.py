@@ -34,7 +34,13 @@ def wrong_applies(history: History) -> Iterator[WrongStep]:
     for life in history.lives:
         reached = history.restored(life)  # the last index that the service has
         snapshot = life.born if reached else None  # where it got a snapshot, if that is the last that it got
+        previous = life.born.event if life.born else None
         for place, event in given_to_service(life):
+            # A recording may miss a send, such as one in a ``select``. The trace has them all.
+            between = history.trace.of(life.server, previous, event)
+            if missed := [each for each in between if isinstance(each, Applied | SnapshotApplied)]:
+                reached, snapshot = missed[-1].index, None
+            previous = event
             if isinstance(event, SnapshotApplied):
                 if event.index not in snapshot_ends and (request := _last_snapshot_request(place)):
                     yield _wrong_snapshot_index(history, place, event.index, request)
