@@ -150,7 +150,6 @@ def test_a_wrong_index_in_requests_for_votes_casts_no_doubt_on_the_log(tmp_path)
     assert find_doubts(run.history()) == {}
 
 
-@pytest.mark.slow
 def test_an_entry_that_only_the_recording_has_missed_is_no_gap(tmp_path):
     run = run_with_fields(raft_of({}, tmp_path), "TestBasicAgree2B")
     lines = {line for line, event in enumerate(run.events, 1) if type(event) is Applied and event.index == 2}

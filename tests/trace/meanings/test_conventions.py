@@ -71,17 +71,13 @@ def test_each_value_of_each_convention_is_drawn(drawn):
     assert drawn_values == {(field, value) for field, values in CHOICES.items() for value in values}
 
 
-@pytest.mark.sweep(
-    by=[lambda conventions: conventions.vote_reply, lambda conventions: conventions.first_leader]
-)
+@pytest.mark.sweep(by=[lambda: "any"])
 @pytest.mark.parametrize("conventions", [*IN_PYTHON, PLAIN], ids=str)
 def test_a_correct_raft_in_python_has_no_failure_and_no_finding(tmp_path, conventions):
     assert_not_accused(write_python(tmp_path, conventions), tmp_path)
 
 
-@pytest.mark.sweep(
-    by=["bug", lambda conventions: conventions.servers, lambda conventions: conventions.nobody]
-)
+@pytest.mark.sweep(by=[lambda bug: bug.startswith("commits")])
 @pytest.mark.parametrize(("bug", "conventions"), mutants_of(IN_PYTHON), ids=str)
 def test_a_mutant_in_python_is_convicted_or_the_last_line_has_a_skipped_check(
     tmp_path, request, bug, conventions
@@ -100,7 +96,7 @@ def test_a_correct_raft_in_go_has_no_failure_and_no_finding(tmp_path, go_lab, co
 
 
 @needs_go
-@pytest.mark.sweep(by=[lambda bug: bug.startswith("commits")])
+@pytest.mark.sweep(by=[lambda: "any"])
 @pytest.mark.parametrize(("bug", "conventions"), mutants_of(IN_GO), ids=str)
 def test_a_mutant_in_go_is_convicted_or_the_last_line_has_a_skipped_check(
     tmp_path, request, go_lab, bug, conventions
