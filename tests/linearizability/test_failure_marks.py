@@ -191,3 +191,7 @@ def test_a_word_for_success_hides_no_stale_read(tmp_path: Path, mark: Row, code:
 )
 def test_an_empty_error_or_a_negative_index_may_mark_a_failure(tmp_path: Path, usual: Row, mark: Row) -> None:
     assert exit_code(tmp_path, put(1, **usual), put(2, **mark), get(1, **usual)) == UNKNOWN
+
+
+def test_a_timeout_does_not_make_an_unknown_word_for_success_a_failure(tmp_path: Path) -> None:
+    assert exit_code(tmp_path, put(1, err="E_OK"), get("", err="E_OK"), put(2, err="E_TIMEOUT")) == UNKNOWN

@@ -51,16 +51,15 @@ def apply_marks(requests: list[FileOperation], initial: str) -> None:
 
     # If a field says that every operation has failed, one of its values probably is an unknown word for success.
     failures = Counter(
-        name
-        for request in requests
-        for name, value in request.fields
-        if read_mark(name, value) is OutcomeMark.FAILED
+        name for request in requests for name, value in request.fields if read_mark(name, value) in FAILURES
     )
     always_failed = [name for name, count in failures.items() if count == len(requests)]
 
     for request in requests:
         marks = _marks_of(request, constant, usual[request.action.kind])
-        marks |= dict.fromkeys(always_failed, OutcomeMark.UNCLEAR)
+        marks |= {
+            name: OutcomeMark.UNCLEAR for name in always_failed if marks.get(name) is OutcomeMark.FAILED
+        }
         if request.answer is False or (request.action.kind is Kind.GET and not request.answer):
             # An unknown field of a write, such as "ttl", may explain why its value is gone.
             marks |= dict.fromkeys(unknown_of_writes, OutcomeMark.UNCLEAR)
