@@ -282,3 +282,9 @@ def test_an_entry_that_a_server_has_refused_commits_nothing():
 def test_a_follower_of_three_may_not_commit_an_entry_of_an_old_term():
     history = History().vote(0, 1, 1).start(0, "a", 1, 1).append(0, 1, 1).vote(0, 1, 2)
     assert outcome(history.append(0, 1, 2, (0, 0), [(1, "a")]).apply(1, 1, "a")) == "AppliedUncommitted"
+
+
+@pytest.mark.parametrize(("success", "expected"), [(True, set()), (False, "AppliedUncommitted")])
+def test_a_follower_of_two_may_commit_an_entry_of_any_term(success, expected):
+    history = History(2).vote(0, 1, 1).start(0, "a", 1, 1).append(0, 1, 1).vote(0, 1, 2)
+    assert outcome(history.append(0, 1, 2, (0, 0), [(1, "a")], success=success).apply(1, 1, "a")) == expected

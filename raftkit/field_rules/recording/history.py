@@ -281,10 +281,17 @@ class History:
         return state.role == LEADER or has_claimed or self.quorum.is_majority(voters)
 
     def is_majority_with_leader(self, place: Place, state: State) -> bool:
-        """Whether a follower's commit index is at an entry of its leader's term, and these two are a majority."""
-        if state.log is None or state.commit is None or state.log.term_at(state.commit) != state.term:
+        """Whether a follower's commit index is at an entry of its leader's term, and these two are a majority.
+
+        An entry of any term will do if they are all servers, and both have it (Raft §5.4.2).
+        """
+        if state.log is None or state.commit is None or (term := state.log.term_at(state.commit)) is None:
             return False
-        return any(self.quorum.is_majority({place.server, leader}) for leader in self.leaders_of(state.term))
+        if self.quorum.size == 2:
+            return len(self.holders(state.commit, term, place.position)) == 2
+        return term == state.term and any(
+            self.quorum.is_majority({place.server, leader}) for leader in self.leaders_of(state.term)
+        )
 
     def leaders_of(self, term: int | None) -> set[int]:
         """Return the servers that have accepted a command, or have sent AppendEntries, in a term."""

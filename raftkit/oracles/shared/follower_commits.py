@@ -5,6 +5,8 @@ it is committed (Raft §5.3), and the follower is the first to know. Among five,
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
+from typing import NamedTuple
 
 from raftkit.model import MS
 from raftkit.model.promise import Promise, PromiseKind
@@ -15,6 +17,15 @@ from raftkit.trace.messages import AppendRequest
 
 START_NS = 20 * MS
 """The trace shows only when ``start`` returns. A save this shortly before may be the one in that call."""
+
+
+class SharedEntry(NamedTuple):
+    """An entry that a follower has in common with the leader of ``leader_term``."""
+
+    log_index: int
+    term: int
+    leader: int
+    leader_term: int
 
 
 class FollowerCommits:
@@ -33,40 +44,50 @@ class FollowerCommits:
         if earlier is None or record.saved_since(event.server, earlier[1]):
             self._unsaved[event.term] = record.numbering.in_messages(event.index), record.reader.now
 
-    def on_accepted(self, follower: int, append: AppendRequest) -> None:
+    def on_accepted(self, record: Record, follower: int, append: AppendRequest) -> None:
         """Note a request that a follower has not refused. Its leader need not get that reply."""
-        key = follower, append.term
-        self._accepted[key] = max(append.last_index, self._accepted.get(key, -1))
+        if append.terms or is_pair(record):
+            key = follower, append.term
+            self._accepted[key] = max(append.last_index, self._accepted.get(key, -1))
 
-    def entries_from_leaders(self, record: Record, follower: int, index: int) -> Iterator[tuple[int, int]]:
-        """Yield index and term of each entry that would commit ``index``, and that a follower has from its creator.
+    def shared_entries(self, record: Record, follower: int, index: int) -> Iterator[SharedEntry]:
+        """Yield each entry that would commit ``index``, and that a follower has accepted from a leader.
 
-        An entry that only a later leader has brought is one of an old term there (Figure 8).
+        It must be of that leader's own term (Figure 8), unless these two are all servers (Raft §5.4.2).
         """
         arrivals = record.arrivals[follower]
         for term in sorted(arrivals.leaders, reverse=True):
-            own_index = first_own_index(record, term, index)
-            if (own_index, term) not in arrivals.entries:
-                continue
-            is_accepted = self._accepted.get((follower, term), -1) >= own_index
-            if is_accepted or _is_handling(record, follower, own_index, term):
-                yield own_index, term
+            reign = record.reigns[term]
+            if is_pair(record):
+                needed = index
+            else:
+                needed = first_own_index(record, term, index)
+                if (needed, term) not in arrivals.entries:
+                    continue
+            is_accepted = self._accepted.get((follower, term), -1) >= needed
+            if follower != reign.leader and (is_accepted or _is_handling(record, follower, needed, term)):
+                yield SharedEntry(needed, reign.terms.get(needed, term), reign.leader, term)
 
-    def missing_save(self, record: Record, follower: int, index: int, term: int) -> Promise | None:
+    def missing_save(self, record: Record, follower: int, entry: SharedEntry) -> Promise | None:
         """Return the save that the follower or its leader seems to owe for an entry; None if both have made theirs."""
         if PromiseKind.ENTRY in record.excused:
             return None
-        leader = record.reigns[term].leader
-        arrived, _ = record.arrivals[follower].entries[index, term]
+        promise = Promise(kind=PromiseKind.ENTRY, server=follower, term=entry.term, index=entry.log_index)
+        arrival = record.arrivals[follower].entries.get((entry.log_index, entry.term))
         # A lab that saves nothing at all has not come to that part yet, and no test of its part restarts a server.
-        if record.has_saved(follower) and not record.saved_since(follower, arrived):
-            return Promise(
-                kind=PromiseKind.ENTRY, server=follower, term=term, index=index, is_plainly_unsaved=True
-            )
-        first_unsaved, started = self._unsaved.get(term, (index + 1, 0))
-        if record.has_saved(leader) and first_unsaved <= index and not record.saved_since(leader, started):
-            return Promise(kind=PromiseKind.ENTRY, server=leader, term=term, index=index)
+        if arrival and record.has_saved(follower) and not record.saved_since(follower, arrival[0]):
+            return replace(promise, is_plainly_unsaved=True)
+        if entry.leader_term not in self._unsaved or not record.has_saved(entry.leader):
+            return None
+        first_unsaved, started = self._unsaved[entry.leader_term]
+        if first_unsaved <= entry.log_index and not record.saved_since(entry.leader, started):
+            return replace(promise, server=entry.leader)
         return None
+
+
+def is_pair(record: Record) -> bool:
+    """Whether a leader and one follower are all servers."""
+    return record.quorum.size == 2 and record.configurations is None
 
 
 def _is_handling(record: Record, follower: int, index: int, term: int) -> bool:
