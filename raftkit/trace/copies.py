@@ -83,6 +83,22 @@ class CopyTrial:
             return self._of_term(promise, line, rivals[0])
         return self._of_entry(promise, line, rivals[0])
 
+    def grants_free_vote(self, server: int, line: int) -> bool:
+        """Return whether a server that is in a term already, and has not voted in it, grants a vote.
+
+        Some grant only a request that raises their term. The first request has an impossibly old log, so it only
+        brings the copy into the term.
+        """
+        rival = next((other for other in self.servers if other != server), None)
+        if rival is None:
+            return False
+        ballots = [_Ballot(LATER, rival, -2, -2), _Ballot(LATER, rival, LONG_LOG, LATER - 1)]
+        answers = self._ask(Promise(kind=PromiseKind.VOTE, server=server, term=LATER), line, ballots)
+        if not answers:
+            return False
+        refusal, grant = answers
+        return refusal.term == LATER and not refusal.is_granted and grant.is_granted
+
     def _of_vote(self, promise: Promise, line: int, rivals: list[int]) -> Testimony:
         """Each rival asks, because a lost vote may come back as 0, which is a vote for S0."""
         if type(self.first_ballot.args.get(self._candidate_key)) is not int:

@@ -15,6 +15,12 @@ GUARDS_VOTE = {
     "self._observe_term(args.term)\n": "is_new = args.term > self.current_term\n            self._observe_term(args.term)\n",
     "is_free = args.term == self.current_term and": "is_free = is_new and",
 }
+HAS_VOTED_TERM = {
+    "        self._restore()\n": "        self._restore()\n        self.voted_term = self.current_term\n",
+    "self.voted_for in (None, args.candidate_id)": "(self.voted_term < args.term or self.voted_for == args.candidate_id)",
+    "self.voted_for = args.candidate_id": "self.voted_for, self.voted_term = args.candidate_id, args.term",
+    "self.voted_for = self._me": "self.voted_for, self.voted_term = self._me, self.current_term",
+}
 NEVER_SAVES = {"self._persister.save_raft_state(data)": "pass"}
 FIXED_LEADER = {
     "        self._restore()\n": """        self._restore()
@@ -57,8 +63,12 @@ def slots_named(key):
         pytest.param(
             "TestBasicAgree2B", CLEARS_VOTE | GUARDS_VOTE, [], False, id="a cleared vote with a guard"
         ),
+        pytest.param("TestBasicAgree2B", CLEARS_VOTE | NEVER_SAVES, ["vote_cleared"], False, id="no save"),
         pytest.param(
-            "TestBasicAgree2B", CLEARS_VOTE | NEVER_SAVES, [], True, id="a cleared vote without a clone"
+            "TestReElection2A", CLEARS_VOTE | GUARDS_VOTE, [], True, id="no save, and later terms only"
+        ),
+        pytest.param(
+            "TestReElection2A", CLEARS_VOTE | HAS_VOTED_TERM, [], True, id="no save, and a term of the vote"
         ),
         pytest.param("TestRejoin2B", FIXED_LEADER, [], True, id="a fixed first leader"),
         pytest.param("TestRejoin2B", COMMIT_AS_LENGTH, [], True, id="a commit length"),

@@ -101,7 +101,7 @@ def test_a_vote_may_name_its_candidate_in_any_way(name, nobody, mistakes, tmp_pa
         "(None, args.candidate_id)": f"({nobody}, {name.format('args.candidate_id')})",
         FOLLOWS: f"self.voted_for = {nobody}; {FOLLOWS}" if mistakes else FOLLOWS,
     }
-    run = run_with_fields(raft_of(edits, tmp_path), "TestFailAgree2B")
+    run = run_with_fields(raft_of(edits, tmp_path), "TestReElection2A")
     assert (run.mistakes(), run.check().left_out) == (mistakes, "")
 
 

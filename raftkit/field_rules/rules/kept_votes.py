@@ -19,7 +19,7 @@ def cleared_votes(history: History) -> Iterator[WrongStep]:
     """A server that has voted does not clear its vote while it is in that term.
 
     Something else may prevent a second vote, such as a saved term of the vote, or a handler that grants only later
-    terms. So only a clone's second vote confirms such a step.
+    terms. So such a step needs a witness.
     """
     votes, is_guarded = first_votes(history), _refuses_with_free_vote(history)
     for change in history.changes:

@@ -7,6 +7,7 @@ suspicion, and a witness must confirm it:
 
 - ``by_messages``: the trace shows the mistake by itself.
 - ``by_copy``: a clone of the server, started from its disk, has lost a term, a vote or an entry that it had promised.
+- ``vote_guards``: the source shows no other guard for a vote that was cleared only in memory. A clone must agree.
 - ``by_harm``: the term has a second leader, or a check has failed at that very entry or term.
 
 Every addition must keep these invariants:
@@ -27,12 +28,15 @@ a failed one (``explain/instrumented/proof.py``). Other rules on votes, terms an
 an oracle, which reads only the trace, unless it misses a save: see ``raftkit/runner/judging/missed_saves.py``.
 """
 
+from functools import cached_property
+
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.rules.requests import COMMIT, TERM
 from raftkit.field_rules.witnesses.by_copy import CopyWitness
 from raftkit.field_rules.witnesses.by_harm import second_leader
 from raftkit.field_rules.witnesses.by_messages import MessageWitness, first_claims, too_few_votes
+from raftkit.field_rules.witnesses.vote_guards import may_have_vote_guard
 from raftkit.field_rules.wrong_step import WrongStep
 from raftkit.trace.copies import Copies
 
@@ -69,6 +73,7 @@ class Witnesses:
     """Those of one run. Without ``copies``, no copy of a server can be started."""
 
     def __init__(self, history: History, copies: Copies | None) -> None:
+        self._history = history
         self._trace = history.trace
         self._messages = MessageWitness(history.trace)
         self._copy = CopyWitness(
@@ -80,7 +85,7 @@ class Witnesses:
         if wrong.trial is not None:
             return self._copy.of_save(wrong, wrong.trial)
         if wrong.breach is Breach.VOTE_CLEARED:
-            return ""
+            return self._of_unsaved_clearing
         of_leader = self._of_leader(wrong)
         if of_leader or wrong.breach in _OF_LEADERS:
             return of_leader
@@ -89,6 +94,13 @@ class Witnesses:
     def has_cleared(self, wrong: WrongStep) -> bool:
         """Whether a clone has shown that a suspected step loses nothing."""
         return wrong.trial is not None and self._copy.has_cleared(wrong, wrong.trial)
+
+    @cached_property
+    def _of_unsaved_clearing(self) -> str:
+        """No disk has the cleared vote. So a clone and the source must show that ``votedFor`` is the only guard."""
+        if may_have_vote_guard(self._history) or not self._copy.grants_free_vote:
+            return ""
+        return "a clone without a vote in its term grants one, and no other field guards the vote"
 
     def _of_leader(self, wrong: WrongStep) -> str:
         server, term = wrong.at.server, wrong.led_term

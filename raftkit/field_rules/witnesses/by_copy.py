@@ -7,7 +7,7 @@ from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.wrong_step import SaveTrial, WrongStep
 from raftkit.model import seconds
 from raftkit.model.promise import Promise, PromiseKind
-from raftkit.trace import Event, Persisted, RpcReplied, ServerCrashed
+from raftkit.trace import Event, Persisted, RpcReplied, ServerCrashed, ServerCreated
 from raftkit.trace.calls import Handling
 from raftkit.trace.copies import SILENCE, Copies, CopyTrial, Testimony
 from raftkit.trace.messages import is_piece_of_snapshot
@@ -31,12 +31,7 @@ class CopyWitness:
     @cached_property
     def _trial(self) -> CopyTrial | None:
         first_ballot = next((call.request for call in self._trace.calls if call.is_ballot), None)
-        if (
-            self._copies is None
-            or first_ballot is None
-            or self._trace.has_files
-            or not self._trace.all(Persisted)
-        ):
+        if self._copies is None or first_ballot is None or self._trace.has_files:
             return None
         names = self._trace.reader.elections.names
         return CopyTrial(self._copies, first_ballot, self._trace.quorum.members, names, self._empty_index)
@@ -44,6 +39,7 @@ class CopyWitness:
     def _ask(self, breach: Breach, promise: Promise, line: int) -> Testimony:
         if (
             self._trial is not None
+            and self._trace.all(Persisted)
             and (promise, line) not in self._said
             and self._started[breach] < MOST_COPIES
         ):
@@ -62,6 +58,12 @@ class CopyWitness:
         elif testimony.is_kept is None and promise.is_plainly_unsaved:
             return f"S{promise.server} persisted nothing between receiving this change and sending its own message"
         return testimony.text
+
+    @cached_property
+    def grants_free_vote(self) -> bool:
+        """Whether a copy of a new server votes in a term in which it is already."""
+        first = self._trace.all(ServerCreated)[0]
+        return self._trial is not None and self._trial.grants_free_vote(first.server, self._trace.line(first))
 
     def has_cleared(self, wrong: WrongStep, trial: SaveTrial) -> bool:
         """Whether a copy has kept its promise after a step of the same code."""

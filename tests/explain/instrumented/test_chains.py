@@ -56,12 +56,7 @@ def test_a_step_that_follows_from_the_cause_is_no_finding(tmp_path):
 
 
 def test_three_bugs_get_three_lines_and_three_remedies(tmp_path):
-    # Only a saved state lets a clone confirm that the vote is lost.
-    clears_and_saves = (
-        CLEARS_VOTE[0],
-        f"        if self.voted_for is not None: self.voted_for = None; self._save()\n{CLEARS_VOTE[0]}",
-    )
-    raft = edited(tmp_path, clears_and_saves, NO_SAVE, NO_WAKE)
+    raft = edited(tmp_path, CLEARS_VOTE, NO_SAVE, NO_WAKE)
     failure = watch(raft, "TestAgree", tmp_path, oracles=OracleSet.LAB).blamed()
     told = failure.explanation
     assert told.cause == "not_applied"
