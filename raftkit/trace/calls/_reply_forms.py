@@ -87,6 +87,7 @@ class ReplyForms:
     def __init__(self) -> None:
         self.has_flags = False
         self.doubted: set[tuple[MessageKind, bool]] = set()
+        self._plain_outlines: set[tuple[object, ...]] = set()
         self._confirmed: set[ReplyForm] = set()
         # By form, and then by caller, replier and term: the highest index that such a request has reached.
         self._unconfirmed: dict[ReplyForm, dict[tuple[int, int, int], int]] = defaultdict(dict)
@@ -100,9 +101,15 @@ class ReplyForms:
 
     def on_replied(self, call: Call, reply: Any, reply_term: int | None, *, is_yes: bool) -> None:
         """Take the reply to a RequestVote or an AppendEntries."""
-        form = _form_of(call, reply, is_yes=is_yes)
         if call.term is None or (call.append is None and call.proves_nothing):
             return
+        # Nearly all replies have no flag, which their keys and types show at little cost.
+        outline = (call.append is None, *reply, *map(type, reply.values()))
+        form = None
+        if outline not in self._plain_outlines:
+            form = _form_of(call, reply, is_yes=is_yes)
+            if is_yes and form is None:
+                self._plain_outlines.add(outline)
         if is_yes and not call.is_heartbeat:
             self._yeses[call.kind, call.source, call.term].add(form)
         if form is None:
