@@ -3,7 +3,7 @@
 Written by everybody who has not yet read Figure 8.
 """
 # breaks: safety | Raft §5.4.2, Figure 8: entries of earlier terms are not committed by counting
-# caught: lab 8 TestFigure8Unreliable2C | oracles 1 TestFigure8Unreliable2C | storm 1 TestOldSnapshotStorm | chaos 1 TestFigure8Chaos
+# caught: lab 8 TestFigure8Unreliable2C | oracles 1 TestFigure8Unreliable2C | storm 2 TestOldSnapshotStorm | chaos 1 TestFigure8Chaos
 # expect: TestFigure8Unreliable2C failed: only because a majority has it
 # expect: TestBridge2N seed 27 failed: of the earlier term 3
 
