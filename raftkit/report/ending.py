@@ -3,6 +3,9 @@
 A command only gathers facts in a :class:`CommandEnding`. The last line, the exit code, JSON, JUnit and
 ``raftkit runs`` all take their verdict and their counts from it, so they cannot disagree.
 
+Exit code 0 means that a test has passed, and that nothing was proved against the implementation. So a command fails
+with a confirmed finding, even if every run has passed. ``raftkit/runs/batch/tally/findings.py`` decides that.
+
 No part passes if an inference has excused all of its tests, except for the few storms and scenarios that ``raftkit
 test`` adds by itself. A safety rule that breaks in the run that learns names fails the command. In ``gotest``, only
 two leaders in a term and two commands at an index count there, since a lab's tester may have its own rules for gaps
@@ -10,15 +13,18 @@ and snapshots.
 """
 
 from collections import Counter
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any, Self
 
-from raftkit.model import Result, Verdict, skipped_checks_of
+from raftkit.model import Remark, Result, Verdict, skipped_checks_of
+from raftkit.report.checks.remarks import remark_lines
 from raftkit.report.failure.side_failure import ReportedSideFailure
 from raftkit.support.exit_codes import Exit
 from raftkit.support.text import pluralize
+
+GO_TEST_REFUSES = "go test would refuse the lab"
 
 
 class RunVerdict(StrEnum):
@@ -32,7 +38,7 @@ class RunVerdict(StrEnum):
     INCOMPLETE = "incomplete"
     """It still runs, or its process was killed."""
     EMPTY = "empty"
-    """There was nothing to run."""
+    """There was nothing to run, or no test was applicable."""
 
 
 EXITS = {
@@ -50,10 +56,8 @@ _WORDS: dict[str, str] = {
 }
 
 
-def verdict_word(verdict: str, passed: int) -> str:
-    """Return the word for a verdict. Tests that were all not applicable have not failed, but not passed either."""
-    if verdict == RunVerdict.PASSED and not passed:
-        verdict = RunVerdict.EMPTY
+def verdict_word(verdict: str) -> str:
+    """Return the word with which a last line begins."""
     return _WORDS.get(verdict, verdict.upper())
 
 
@@ -110,11 +114,13 @@ class Counts:
         }
 
 
-def count_texts(shown: dict[str, int]) -> list[str]:
-    """Word the counts, as in ``["0 passed", "2 not run"]``. Only the passes are named even if there are none."""
-    return [
-        f"{count:,} {name.replace('_', ' ')}" for name, count in shown.items() if count or name == "passed"
-    ]
+def count_texts(shown: dict[str, int], verdict: str = "") -> list[str]:
+    """Word the counts, as in ``["0 passed", "2 not run"]``.
+
+    A count of 0 is named only for the passes, and for the failures of a command that has failed for another reason.
+    """
+    always = ("passed", "failed") if verdict == RunVerdict.FAILED else ("passed",)
+    return [f"{count:,} {name.replace('_', ' ')}" for name, count in shown.items() if count or name in always]
 
 
 def skipped_texts(skipped_checks: Collection[str]) -> list[str]:
@@ -131,7 +137,8 @@ class CommandEnding:
     Attributes:
         skipped_checks: The names of the checks that some run has skipped. They never change the verdict.
         lacks_tests: Whether a run is missing that a pass needs. A batch needs only one seed of each test.
-        fails_on_finding: Whether there is a finding, and ``--fail-on-warnings`` is given.
+        fails_on_finding: Whether a finding is confirmed, or there is any and ``--fail-on-warnings`` is given.
+        go_test_refusal: Why plain ``go test`` would run no test of the lab. Only ``gotest`` fails for that.
         side_failure: A safety rule that was broken outside the tests.
         excused_parts: A sentence on each part of which an inference has excused every test.
         troubles: What has ended the command early, or puts its results in doubt, such as a lost report.
@@ -148,6 +155,7 @@ class CommandEnding:
     skipped_checks: frozenset[str] = frozenset()
     lacks_tests: bool = False
     fails_on_finding: bool = False
+    go_test_refusal: Remark | None = None
     side_failure: ReportedSideFailure | None = None
     excused_parts: tuple[str, ...] = ()
     troubles: tuple[str, ...] = ()
@@ -187,18 +195,26 @@ class CommandEnding:
             return RunVerdict.FAILED  # no later trouble takes a failure back
         if counts.inconclusive or self.lacks_tests or self.excused_parts or self.troubles or self.refusal:
             return RunVerdict.INCONCLUSIVE
-        return RunVerdict.PASSED if counts.made else RunVerdict.EMPTY
+        return RunVerdict.PASSED if counts.passed else RunVerdict.EMPTY
 
     @property
     def has_failure(self) -> bool:
-        return bool(
-            self.counts.failed or self.counts.over_limit or self.fails_on_finding or self.side_failure
-        )
+        fails_outside_runs = self.fails_on_finding or self.side_failure or self.go_test_refusal
+        return bool(self.counts.failed or self.counts.over_limit or fails_outside_runs)
 
     @property
     def reasons(self) -> list[str]:
         """The lines that say why a command has not passed, where no single test shows that."""
-        return [*(self.side_failure.lines() if self.side_failure else ()), *self.excused_parts]
+        reasons = self.side_failure.lines() if self.side_failure else []
+        if self.go_test_refusal:
+            reasons += remark_lines(self.go_test_refusal, "error: ")
+        return [*reasons, *self.excused_parts]
+
+    def count_texts(self, findings: Sequence[str] = ()) -> list[str]:
+        """Return the counts of a last line, the passes first. ``findings`` are the texts that count those."""
+        refused = [GO_TEST_REFUSES] if self.go_test_refusal else []
+        counts = count_texts(self.counts.shown, self.verdict)
+        return [*counts, *findings, *refused, *skipped_texts(self.skipped_checks)]
 
     @property
     def exit_code(self) -> Exit:
@@ -207,12 +223,12 @@ class CommandEnding:
     @property
     def has_passed(self) -> bool:
         """Whether something was tested, and all is well."""
-        return self.verdict is RunVerdict.PASSED and self.counts.passed > 0
+        return self.verdict is RunVerdict.PASSED
 
     @property
     def word(self) -> str:
         """What the last line begins with."""
-        return verdict_word(self.verdict, self.counts.passed)
+        return verdict_word(self.verdict)
 
     @property
     def style(self) -> str:
@@ -228,6 +244,7 @@ class CommandEnding:
             "counts": self.counts.shown,
             "not_run": self.counts.not_run,
             **({"skipped_checks": sorted(self.skipped_checks)} if self.skipped_checks else {}),
+            **({"go_test_refusal": self.go_test_refusal.summary} if self.go_test_refusal else {}),
             **({"side_failure": self.side_failure.as_json()} if self.side_failure else {}),
             **({"excused_parts": self.excused_parts} if self.excused_parts else {}),
             **({"changed_files": self.changed_files} if self.changed_files else {}),

@@ -76,9 +76,11 @@ class ForFinding(_Tagged, frozen=True):
 
     Attributes:
         found_ns: When the mistake was seen, so that the rest of the run need not be read; 0 if that is not known.
+        has_evidence: Whether it had evidence then. If the beginning of the run lacks that, the rest is read, too.
     """
 
     found_ns: int = 0
+    has_evidence: bool = False
 
 
 class RepeatingPurpose(_Tagged, frozen=True, kw_only=True):

@@ -14,11 +14,13 @@ _COUNTED_VERDICTS = ("passed", "failed", "inconclusive", "not_applicable")
 def upgrade_session(stored: dict[str, Any]) -> dict[str, Any]:
     """Return a report without ``schedule`` in today's format. The caller has checked the types of its fields."""
     tests = stored.get("tests", [])
-    upgraded = {
+    upgraded: dict[str, Any] = {
         "schedule": _simulator_version(stored),
         "counts": stored.get("counts") or _counts(stored),
         "skipped_checks": sorted({*stored.get("skipped_checks", ()), *_skipped_checks(tests)}),
     }
+    if stored.get("verdict") == "passed" and not upgraded["counts"].get("passed"):
+        upgraded["verdict"] = "empty"  # no test was applicable
     if side_failure := stored.get("side_failure"):
         upgraded["side_failure"] = side_failure | {"repeat": upgrade_command(side_failure["repeat"])}
     return stored | upgraded

@@ -14,4 +14,4 @@ class Exit(IntEnum):
     USAGE = 4
     """A wrong option, suite or implementation: nothing was run."""
     NOTHING = 5
-    """No test goes by that name."""
+    """No test matches, or none was applicable."""

@@ -6,7 +6,7 @@ from typing import Any
 from raftkit.explain.server_names import short_headline
 from raftkit.model import WRONG_STEP
 from raftkit.model.harshness import Harshness
-from raftkit.report.checks.check_summary import CheckSummary, ReportedFinding
+from raftkit.report.checks.check_summary import UNCONFIRMED, VIOLATION, CheckSummary, ReportedFinding
 from raftkit.report.defects import Defect, defect_key, findings_in
 from raftkit.report.failure.advised_commands import more_lines
 from raftkit.report.failure.short_failure import (
@@ -27,6 +27,7 @@ from raftkit.report.screen.last_screen import ROWS, count_rows, shrunk
 from raftkit.support.text import format_count, pluralize, sanitize_line, shorten
 
 LABEL = "finding: "
+"""Before a finding in a run that has failed anyway. Nobody tries to confirm that one."""
 LONGEST_HEADLINE = 100
 MOST_REMINDERS = 2
 """Rows that findings take from the report of the first defect."""
@@ -53,6 +54,11 @@ def finding_sentence(finding: ReportedFinding) -> str:
     return f"{test} passed, but {when}{finding_reason(finding)}."
 
 
+def finding_title(finding: ReportedFinding) -> str:
+    """Return the sentence behind ``safety violation:`` or ``unconfirmed finding:``."""
+    return f"{finding.label}: {finding_sentence(finding)}"
+
+
 def finding_rate(count: int, among: int, checked_runs: int) -> str:
     """Return ``in 20 of 45 checked runs``. A run that only the tester has judged is no checked run."""
     if among <= checked_runs:
@@ -67,9 +73,7 @@ def finding_head(finding: ReportedFinding, width: int, runs: int | None = None) 
         if runs is None
         else f"This happened {finding_rate(finding.count, finding.among, 0 if finding.is_from_suite else runs)}."
     )
-    return wrap_words(
-        f"{finding_sentence(finding)} {rate}".rstrip(), width, initial_indent=LABEL, subsequent_indent="  "
-    )
+    return wrap_words(f"{finding_title(finding)} {rate}".rstrip(), width, subsequent_indent="  ")
 
 
 def finding_report(finding: ReportedFinding, runs: int, width: int, detail: Detail = WHOLE) -> list[str]:
@@ -96,7 +100,7 @@ def closing_findings(
             above += [*finding_report(finding, runs, width), ""]
     if others:
         above.append("other findings:")
-    listed = [finding_row("  ", finding.record, width) for finding in others]
+    listed = [finding_row(f"  {_short_label(finding)}", finding.record, width) for finding in others]
     closing = shrunk(
         lambda detail, _: finding_report(first, runs, width, detail),
         width,
@@ -104,6 +108,10 @@ def closing_findings(
         count_rows(listed, width),
     )
     return [*above, *listed, *closing]
+
+
+def _short_label(finding: ReportedFinding) -> str:
+    return "violation: " if finding.is_confirmed else "unconfirmed: "
 
 
 def beside_defects(
@@ -128,16 +136,15 @@ def beside_defects(
         if not is_known and (is_verbose or not why_command(finding.record)):
             above += [*finding_report(finding, checks.runs, width), ""]
 
-    records = [finding.record for finding in of_passed_runs]
+    rows = [finding_row(_short_label(finding), finding.record, width) for finding in of_passed_runs]
     in_report = shown_finding(defects[0].shown.failure) if defects else None
     for record in findings_in(defects, [*listed, *(finding.record for finding in checks.findings)]):
         if in_report and record.failure.code == in_report.code:
             continue
-        records.append(record)
+        rows.append(finding_row(LABEL, record, width))
         if is_verbose or not why_command(record):
             above += [*failed_run_report(record, width), ""]
 
-    rows = [finding_row(LABEL, record, width) for record in records]
     if len(rows) <= MOST_REMINDERS:
         return above, rows
     below, rest = rows[: MOST_REMINDERS - 1], rows[MOST_REMINDERS - 1 :]
@@ -172,7 +179,9 @@ def failed_run_report(record: ReportedResult, width: int) -> list[str]:
 
 def with_style(text: str) -> tuple[str, str]:
     """Return a line of a finding with its colour."""
-    return text, "bold yellow" if text.startswith(LABEL) else line_style(text)
+    if text.startswith((VIOLATION, "violation: ")):
+        return text, "bold red"
+    return text, "bold yellow" if text.startswith((LABEL, UNCONFIRMED, "unconfirmed: ")) else line_style(text)
 
 
 def finding_listing(finding: ReportedFinding) -> dict[str, Any]:
@@ -182,6 +191,7 @@ def finding_listing(finding: ReportedFinding) -> dict[str, Any]:
         "id": record.result.id,
         "verdict": record.result.verdict.value,
         "reason": finding_reason(finding),
+        "confirmed": finding.is_confirmed,
         "seed": record.result.seed,
         "repeat": record.repeat,
         "folder": finding.folder,
@@ -217,6 +227,7 @@ def findings_json(checks: CheckSummary) -> dict[str, Any]:
         "findings": [
             {
                 "summary": finding_sentence(each),
+                "confirmed": each.is_confirmed,
                 "count": each.count,
                 "among": each.among,
                 "test": each.record.result.id,
@@ -224,7 +235,7 @@ def findings_json(checks: CheckSummary) -> dict[str, Any]:
                 "slow_places": each.has_slow_places,
                 **_condition_json(each),
                 "folder": each.record.folder,
-                **report_json(each.record, "warning"),
+                **report_json(each.record, "error" if each.is_confirmed else "warning"),
             }
             for each in checks.findings
         ],

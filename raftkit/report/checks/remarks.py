@@ -1,6 +1,6 @@
 """Summarises the remarks of many runs, each once: what the lab's page asks for but its tests let pass."""
 
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
 from typing import Any
 
 import msgspec
@@ -41,14 +41,20 @@ class RemarksTold:
         self._counts[remark.habit] = self._counts.get(remark.habit, 0) + 1
         self._of_further_runs.add(remark.habit)
 
-    def lines(self) -> list[str]:
-        """Return each habit with its first occurrence; often nothing."""
-        lines = [line for remark in self._first.values() for line in self._lines(remark)]
-        return [*lines, ADVICE] if any(remark.can_fail for remark in self._first.values()) else lines
+    def first_of(self, kinds: Container[str]) -> Remark | None:
+        """Return the first remark of one of these kinds."""
+        return next((remark for remark in self._first.values() if remark.kind in kinds), None)
 
-    def headlines(self) -> list[str]:
-        """Return only the first sentence of each habit."""
-        return [line for remark in self._first.values() for line in _wrapped("warning: ", remark.summary)]
+    def lines(self, error: Remark | None = None) -> list[str]:
+        """Return each habit with its first occurrence, but not the one that is shown as an ``error``."""
+        remarks = [remark for remark in self._first.values() if remark != error]
+        lines = [line for remark in remarks for line in self._lines(remark)]
+        return [*lines, ADVICE] if any(remark.can_fail for remark in remarks) else lines
+
+    def headlines(self, error: Remark | None = None) -> list[str]:
+        """Return only the first sentence of each of those."""
+        remarks = [remark for remark in self._first.values() if remark != error]
+        return [line for remark in remarks for line in _wrapped("warning: ", remark.summary)]
 
     def as_json(self) -> list[dict[str, Any]]:
         """Return the same for programs."""
@@ -61,12 +67,17 @@ class RemarksTold:
         runs = f" (in {self._counts[remark.habit]:,} of {self._runs:,} runs)" if self._runs > 1 else ""
         if remark.habit in self._of_further_runs:
             runs = ""
-        return [
-            *_wrapped("warning: ", remark.summary + runs),
-            *_wrapped("  wanted  ", remark.expected),
-            *_wrapped("  seen    ", remark.observed),
-            *_wrapped("  try     ", remark.advice + _MORE_ADVICE.get(remark.kind, "")),
-        ]
+        return remark_lines(remark, "warning: ", runs)
+
+
+def remark_lines(remark: Remark, label: str, runs: str = "") -> list[str]:
+    """Return the report of a remark. ``runs`` follows its first sentence."""
+    return [
+        *_wrapped(label, remark.summary + runs),
+        *_wrapped("  wanted  ", remark.expected),
+        *_wrapped("  seen    ", remark.observed),
+        *_wrapped("  try     ", remark.advice + _MORE_ADVICE.get(remark.kind, "")),
+    ]
 
 
 def _wrapped(label: str, text: str) -> list[str]:

@@ -20,9 +20,10 @@ from urllib.parse import quote
 from raftkit.course.names import rename_tests
 from raftkit.model import Failure
 from raftkit.report.checks.check_summary import CheckSummary
-from raftkit.report.checks.finding_text import LABEL, finding_report, finding_sentence
+from raftkit.report.checks.finding_text import finding_report, finding_title
+from raftkit.report.checks.remarks import remark_lines
 from raftkit.report.defects import Defect
-from raftkit.report.ending import CommandEnding
+from raftkit.report.ending import GO_TEST_REFUSES, CommandEnding
 from raftkit.report.failure.crash_rows import own_frames
 from raftkit.report.failure.short_failure import PLAIN_WIDTH, WHOLE, headline
 from raftkit.report.failure.source_listing import path_from_here, with_paths
@@ -90,16 +91,19 @@ def publish_run(
 
 
 def finding_annotations(checks: CheckSummary, ending: CommandEnding) -> list[Annotation]:
-    """Return the findings as warnings, or as errors if they fail the command, and the failure of a side run."""
+    """Return the findings, and whatever else fails the command outside its runs. Only what fails it is an error."""
     annotations = [
         Annotation(
-            title=LABEL + finding_sentence(each),
+            title=finding_title(each),
             message="\n".join(finding_report(each, checks.runs, PLAIN_WIDTH)),
             place=_first_in_repository(_places(each.record.failure, each.record.implementation)),
-            level="error" if ending.fails_on_finding else "warning",
+            level="error" if each.fails_command else "warning",
         )
         for each in checks.findings
     ]
+    if refusal := ending.go_test_refusal:
+        message = "\n".join(remark_lines(refusal, "error: "))
+        annotations.append(Annotation(title=GO_TEST_REFUSES, message=message, place=None))
     if side := ending.side_failure:
         annotations.append(Annotation(title=side.title, message="\n".join(side.lines()), place=None))
     return annotations

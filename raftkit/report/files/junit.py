@@ -15,8 +15,9 @@ from xml.etree import ElementTree as xml
 
 from raftkit.model import Verdict
 from raftkit.report.checks.check_summary import ReportedFinding
-from raftkit.report.checks.finding_text import LABEL, finding_sentence
-from raftkit.report.ending import CommandEnding, count_texts
+from raftkit.report.checks.finding_text import finding_title
+from raftkit.report.checks.remarks import remark_lines
+from raftkit.report.ending import GO_TEST_REFUSES, CommandEnding, count_texts
 from raftkit.report.failure.failure_layout import failure_text
 from raftkit.report.reported_result import ReportedResult
 from raftkit.support.exit_codes import Exit
@@ -63,8 +64,10 @@ def junit_outcome(record: ReportedResult) -> JunitOutcome | None:
 
 
 def finding_case(classname: str, name: str, finding: ReportedFinding) -> JunitCase:
-    """Return a finding in the run ``name`` as a case that has failed."""
-    text = escape_commands(f"{LABEL}{finding_sentence(finding)}\n{failure_text(finding.record)}")
+    """Return a finding in the run ``name`` as a case. It has failed if the finding fails the command."""
+    text = escape_commands(f"{finding_title(finding)}\n{failure_text(finding.record)}")
+    if not finding.fails_command:
+        return JunitCase(classname=classname, name=name, seconds=0, outcome=None, output=text)
     outcome = JunitOutcome("failure", finding.record.result.reason, text)
     return JunitCase(classname=classname, name=name, seconds=0, outcome=outcome)
 
@@ -84,10 +87,10 @@ def command_junit_xml(
     """
     notes: dict[tuple[str, str], list[str]] = {}
     for finding in findings:
-        if ending.fails_on_finding:
+        if finding.outcome:
             cases = [*cases, replace(finding, name=f"finding in {finding.name}")]
-        elif finding.outcome:
-            notes.setdefault((finding.classname, finding.name), []).append(finding.outcome.text)
+        else:
+            notes.setdefault((finding.classname, finding.name), []).append(finding.output)
     cases = [replace(case, output="\n\n".join(notes.pop((case.classname, case.name), ()))) for case in cases]
     if side := ending.side_failure:
         outcome = JunitOutcome("failure", side.title, escape_commands("\n".join(side.lines())))
@@ -95,6 +98,10 @@ def command_junit_xml(
             *cases,
             JunitCase(classname="raftkit", name="learning the names", seconds=0, outcome=outcome),
         ]
+    if refusal := ending.go_test_refusal:
+        text = escape_commands("\n".join(remark_lines(refusal, "error: ")))
+        outcome = JunitOutcome("failure", GO_TEST_REFUSES, text)
+        cases = [*cases, JunitCase(classname="raftkit", name="go test", seconds=0, outcome=outcome)]
     is_red = any(case.outcome and case.outcome.tag != "skipped" for case in cases)
     if ending.exit_code is not Exit.PASSED and not is_red:
         message = f"{ending.word}: {', '.join(count_texts(ending.counts.shown))}"

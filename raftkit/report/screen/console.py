@@ -18,14 +18,14 @@ from raftkit.report.checks.app_notes import covered_lines, variable_lines
 from raftkit.report.checks.check_summary import NO_CHECKS, CheckSummary
 from raftkit.report.checks.remarks import RemarksTold
 from raftkit.report.checks.unchecked import UncheckedSummary
-from raftkit.report.ending import CommandEnding, Counts, count_texts, skipped_texts
+from raftkit.report.ending import CommandEnding
 from raftkit.report.failure.advised_commands import more_lines, with_argument
 from raftkit.report.hidden_lines import hidden_lines_note
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen import lab_output
 from raftkit.report.screen.lab_output import LEGEND, heading
 from raftkit.report.screen.terminal import Screen
-from raftkit.support.text import pluralize, sanitize_line
+from raftkit.support.text import sanitize_line
 from raftkit.support.workflow_commands import is_github_actions
 
 if TYPE_CHECKING:
@@ -77,7 +77,7 @@ def table(results: Sequence[Result], planned: Planned, ending: CommandEnding | N
     width = max([len("part"), *(len(name) for name, _, _ in rows)])
     header = f"{'part':<{width}}  {'passed':>9}  {'virtual s':>9}  {'real s':>7}  {'CPU s':>7}"
     lines = [_row(name.ljust(width), own, count) for name, own, count in rows]
-    if len(rows) > 1 and ending and ending.reasons:
+    if len(rows) > 1 and ending and (ending.reasons or ending.fails_on_finding):
         lines[-1] = _row("all".ljust(width), results, sum(planned.values()), ending.word)
     return [header, *lines]
 
@@ -111,7 +111,7 @@ def last_line(
     wall_seconds: float,
     cpu_seconds: float = 0.0,
     missing: Collection[str] = (),
-    findings: int = 0,
+    findings: Sequence[str] = (),
 ) -> str:
     """Return the last line of a run: verdict, counts, implementation, seed, seconds.
 
@@ -120,9 +120,7 @@ def last_line(
     """
     lab_seconds = sum(result.lab_seconds for result in results)
     cpu_seconds = max(cpu_seconds, sum(result.cpu_seconds for result in results))
-    counts = count_texts(ending.counts.shown)
-    counts += [pluralize(findings, "finding")] if findings else []
-    counts += skipped_texts(ending.skipped_checks)
+    counts = ending.count_texts(findings)
     kinds = {result.failure.kind for result in results if result.failure is not None}
     parts = " and ".join(part for kind, part in MISSING_PARTS.items() if kind in kinds or part in missing)
     counts += [f"not applicable: {parts}"] if parts else []
@@ -320,13 +318,13 @@ class Console:
             wall_seconds,
             cpu_seconds,
             self._missing,
-            len(checks.findings),
+            checks.count_texts,
         )
         is_clean = not (self._failures or checks.findings)
         if is_github_actions():
             from raftkit.report.files.github import finding_annotations, publish_run
 
-            remarks = RemarksTold(result.remarks for result in results).lines()
+            remarks = RemarksTold(result.remarks for result in results).lines(ending.go_test_refusal)
             unchecked = UncheckedSummary(result.not_judged for result in results).lines()
             checked = checks.extent.lines(is_clean=is_clean)
             publish_run(
@@ -335,7 +333,7 @@ class Console:
                 defects,
                 findings=finding_annotations(checks, ending),
             )
-        if self._failures or checks.findings or ending.skipped_checks:
+        if ending.has_failure or self._failures or checks.findings or ending.skipped_checks:
             last = in_one_row(last, self._screen.width)
         below = [*(self._covered if ending.has_passed else ()), *next_step.splitlines()]
         if checks.extent.reason or not self.is_quiet:
@@ -343,7 +341,7 @@ class Console:
         if self._failures:
             for line in ending.reasons:  # the last screen belongs to the first defect
                 self._screen.line(line, "yellow")
-            self._print_defects(results, ending.counts, defects, checks, [*below, last])
+            self._print_defects(results, ending, defects, checks, [*below, last])
         else:
             below += ending.reasons
             self._print_notes(results, ending)
@@ -362,7 +360,8 @@ class Console:
                 self._screen.line(line)
         self._print_warnings_of_passes()
         unchecked = UncheckedSummary(result.not_judged for result in results).lines() if is_whole else []
-        for line in [*unchecked, *RemarksTold(result.remarks for result in results).lines()]:
+        remarks = RemarksTold(result.remarks for result in results).lines(ending.go_test_refusal)
+        for line in [*unchecked, *remarks]:
             self._screen.line(line, "yellow")
         if is_whole and (printed := sum(result.printed_lines for result in results)) and not self._in_full:
             self._screen.line(f"the implementation printed {printed:,} lines; -v shows them")
@@ -385,7 +384,7 @@ class Console:
     def _print_defects(
         self,
         results: Sequence[Result],
-        counts: Counts,
+        ending: CommandEnding,
         defects: Sequence[Defect],
         checks: CheckSummary,
         below: list[str],
@@ -404,7 +403,7 @@ class Console:
         notes = [] if self.is_quiet else UncheckedSummary(result.not_judged for result in results).lines()
         if has_cause(defects[0].shown.failure):  # else the missing checks might have found one
             notes = notes[:2]
-        notes += RemarksTold(result.remarks for result in results).headlines()
+        notes += RemarksTold(result.remarks for result in results).headlines(ending.go_test_refusal)
         if (printed := sum(result.printed_lines for result in results)) and not (
             self._in_full or self.is_quiet
         ):
@@ -417,7 +416,7 @@ class Console:
         below = [*reminder, *below]
         more = more_lines(defects[0].shown)
         closing = closing_lines(
-            defects, counts, [*more, *below], screen.width, self._height, is_verbose=self._in_full
+            defects, ending.counts, [*more, *below], screen.width, self._height, is_verbose=self._in_full
         )
         for line in [*closing, *more]:
             screen.line(line, "bold" if line and not line.startswith(" ") else line_style(line))

@@ -21,6 +21,7 @@ from raftkit.model import Failure, Result, Verdict
 from raftkit.model.failure_kinds import Trait, has_trait, is_crash
 from raftkit.model.stack_text import StackFrame, stack_frames
 from raftkit.report.failure.crash_rows import own_frames
+from raftkit.runner.explaining.safety_violations import is_safety_violation
 from raftkit.support.processes.stacks import folder_of
 from raftkit.support.text import without_numbers
 
@@ -39,6 +40,7 @@ class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=
         shape: The failure's variant without its numbers; empty where the place says enough.
         summary: The failure's sentence, from this run.
         moment_ns: When, on the lab clock.
+        has_evidence: Whether it is a safety violation, if it repeats. Only a finding needs this.
     """
 
     kind: str
@@ -48,6 +50,7 @@ class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=
     shape: str = ""
     summary: str = ""
     moment_ns: int = 0
+    has_evidence: bool = False
 
     @classmethod
     def of(
@@ -64,6 +67,7 @@ class FailureSignature(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=
             shape="" if place else without_numbers(failure.variant),
             summary=failure.summary,
             moment_ns=failure.any_evidence.rule_broken_ns or moment_ns,
+            has_evidence=is_safety_violation(failure),
         )
 
     @property

@@ -16,17 +16,13 @@ from raftkit.course.go.course_files import is_course_file
 from raftkit.model import Failure, Verdict
 from raftkit.model.harshness import Harshness
 from raftkit.model.slow_places import INCONCLUSIVE
+from raftkit.runner.explaining.safety_violations import is_runtime_panic
 from raftkit.runner.gotest.go_test_output import GoTestOutput
 from raftkit.runner.gotest.goroutines import read_stacks
 from raftkit.runner.gotest.verdict import Ending
 from raftkit.worlds.go import own_goroutines
 from raftkit.worlds.go.race_report import KIND as DATA_RACE
 
-_BY_RUNTIME = re.compile(
-    r"runtime error:|send on closed channel|close of \w+ channel|assignment to entry in nil map|"
-    r"interface conversion:|sync: "
-)
-"""Any other panic is the lab's own."""
 _WAITS = re.compile(r"(?P<state>(?!sleep|runnable|running)[^,]*)")
 _WAITS_LONG = re.compile(r"(?P<state>[^,]*), \d+ minutes")
 
@@ -48,9 +44,8 @@ def proves_bug(
         case "Panic" | "FatalError":
             # A tester panics by itself if it finds no leader, and uses -1 as an index.
             is_in_lab = any(stack.frames[0].is_students for stack in read_stacks(output.dump, root)[:1])
-            is_by_runtime = failure.kind == "FatalError" or bool(_BY_RUNTIME.match(failure.variant))
             # A panic of the lab may only say that a goroutine was held. But no Raft may give up over 5 ms.
-            return is_in_lab and (is_by_runtime or condition is Harshness.SLOW_MESSAGES)
+            return is_in_lab and (is_runtime_panic(failure) or condition is Harshness.SLOW_MESSAGES)
         case "TestLimitExceeded":
             return _has_deadlock(output.dump, root)
     return failure.kind == DATA_RACE

@@ -1,5 +1,7 @@
 """Stores and explains the findings of checked runs on this machine, while a batch goes on.
 
+The run that is stored is a repeat with the same seed, and only that confirms a safety violation.
+
 Each kind of mistake is shown by a run in which it comes early. Fields are recorded until a second after the wrong
 step, or longer if that does not show the line. In ``gotest``, the trace ends there, too.
 """
@@ -13,7 +15,7 @@ from typing import Generic, TypeVar
 
 import msgspec
 
-from raftkit.model import Result
+from raftkit.model import Result, Verdict
 from raftkit.report.defects import defect_key
 from raftkit.report.screen.terminal import open_screen
 from raftkit.runner.purpose import ForFinding
@@ -24,6 +26,7 @@ from raftkit.runs.batch.tally.progress import RunProgress
 from raftkit.runs.batch.views.reporters import BatchReporter
 from raftkit.runs.batch.workers.pool import LocalPool
 from raftkit.runs.batch.workers.task import BatchTask, TaskWorker
+from raftkit.runs.past.text import failure_in
 from raftkit.support.paths import RESULT_FILE
 
 Worker = TypeVar("Worker", bound=TaskWorker[BatchTask])
@@ -71,7 +74,8 @@ class FindingSearch(BatchReporter, Generic[Worker]):
             return
         self._ended = ended
         for finding in progress.list_findings():
-            if finding.record.folder in ended and (key := defect_key(finding.record)) not in self._shown:
+            key = finding.label, *defect_key(finding.record)
+            if finding.record.folder in ended and key not in self._shown:
                 self._shown.add(key)
                 progress.findings.news.append(finding)
 
@@ -108,6 +112,7 @@ class FindingSearch(BatchReporter, Generic[Worker]):
         spec, worker = run.spec, self._pool.worker
         folder = (self._findings.folder / run.entry.folder).absolute()
         if (folder / RESULT_FILE).exists():  # from before --resume
+            self._findings.note_repeat(run, failure_in(folder))
             return
         task = BatchTask(
             implementation=spec.versions[0].spec,
@@ -116,9 +121,11 @@ class FindingSearch(BatchReporter, Generic[Worker]):
             limits=spec.limits,
             mode=spec.mode,
             folder=str(folder),
-            purpose=ForFinding(run.found_ns),
+            purpose=ForFinding(run.broke.moment_ns, run.broke.has_evidence),
         )
         result = result_of(worker.make(task))
+        if result.verdict is not Verdict.ERROR:  # an error says nothing about the finding
+            self._findings.note_repeat(run, result.failure)
         if not result.verdict.is_failure:
             self._warn(f"the finding in {result.id} did not repeat with its seed, {result.seed}")
             return

@@ -159,7 +159,7 @@ class BatchLoop:
             raise RunCancelled
         until, first = self._until, self._first_result_at
         has_failed = until.failure and (
-            progress.fails_on_finding
+            progress.findings.fail_command
             or bool(progress.side_failure)
             or any(tally.all.failed for tally in progress.tallies)
         )

@@ -33,7 +33,7 @@ from raftkit.runs.batch.plan.further_runs import (
 from raftkit.runs.batch.record.checked_run import CheckedRun
 from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
 from raftkit.runs.gotest.suite_runs import SuiteRuns, left_out
-from raftkit.runs.gotest.worker import GoTestWorker, extent_of_check
+from raftkit.runs.gotest.worker import GoTestWorker, record_of_check
 
 
 @dataclass(frozen=True)
@@ -100,12 +100,8 @@ class FurtherRunWorker:
                 skipped_checks=tuple(sorted(program.skipped_checks)),
             )
         made = self._make_and_measure(task, check, mode, ForRuleCheck(check.reads_fields))
-        wrong_steps = made.run.check.wrong_steps if made.run.check else ()
-        record = msgspec.structs.replace(
-            extent_of_check(made.run, mode),
-            seed=None if check.seed == task.seed else check.seed,
-            wrong_steps=tuple(map(FailureSignature.of, wrong_steps)),
-        )
+        other_seed = None if check.seed == task.seed else check.seed
+        record = msgspec.structs.replace(record_of_check(made.run, mode), seed=other_seed)
         return made.completed(record, check.turn)
 
     def _harsh_run(self, task: BatchTask, harsh_run: HarshRun) -> CheckedRun:

@@ -107,6 +107,9 @@ class GoTestWorker:
                 run = replace(run, ending=_failed_by(remarks[0]))
                 remarks = ()
             result = self._result(task, run, remarks)
+            check = record_of_check(run, task.mode)
+            if result.verdict.is_failure:  # its own report has the wrong steps
+                check = msgspec.structs.replace(check, wrong_steps=())
             _write_folder(task, run, result.verdict)
             printed = _output_of(run, SHOWN_BYTES) if self.is_verbose else ""
         return TaskOutcome(
@@ -114,7 +117,7 @@ class GoTestWorker:
             result=result,
             broke=run.ending.signature(run.ended.lab_ns) if run.ending else None,
             printed=printed,
-            checks=(extent_of_check(run, task.mode),) if is_checked else (),
+            checks=(check,) if is_checked else (),
             first_run=_as_first_run(run, result),
             slow_agreement=_slow_agreement(run),
         )
@@ -163,8 +166,8 @@ class GoTestWorker:
         return self.program.why_untapped if self.program.skipped_checks else ""
 
 
-def extent_of_check(run: GoTestRun, mode: RunMode) -> CheckedRun:
-    """Return how much of a run was checked, without what was found."""
+def record_of_check(run: GoTestRun, mode: RunMode) -> CheckedRun:
+    """Return how much of a run was checked, and its wrong steps."""
     check = run.check
     extent = CheckedRun(
         has_pauses=run.is_harsh,
@@ -177,6 +180,7 @@ def extent_of_check(run: GoTestRun, mode: RunMode) -> CheckedRun:
         return extent
     return msgspec.structs.replace(
         extent,
+        wrong_steps=tuple(map(FailureSignature.of, check.wrong_steps)),
         rules=check.rules,
         has_messages=check.has_messages,
         blind_spot=check.blind_spot,

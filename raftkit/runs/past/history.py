@@ -18,6 +18,7 @@ from raftkit.errors import NoSuchRun
 from raftkit.model import Failure, Verdict
 from raftkit.model.harshness import Harshness
 from raftkit.report.checks.check_extent import CheckExtent
+from raftkit.report.checks.check_summary import finding_word
 from raftkit.report.ending import RunVerdict
 from raftkit.report.failure.side_failure import ReportedSideFailure
 from raftkit.report.files.report_files import LOST_SUFFIX
@@ -119,6 +120,12 @@ class FindingReport(TestReport):
     count: int = 1
     slow_places: bool = False
     condition: Harshness | None = None
+    confirmed: bool | None = None
+    """None in a session of 1.7.0 or earlier, which did not ask."""
+
+    @property
+    def label(self) -> str:
+        return "finding" if self.confirmed is None else finding_word(self.confirmed)
 
 
 class RunReport(msgspec.Struct):
@@ -144,6 +151,7 @@ class RunReport(msgspec.Struct):
     checked_runs: int = 0
     """The further runs of a hunt. They are in none of the counts above."""
     findings: list[FindingReport] = msgspec.field(default_factory=list)
+    go_test_refusal: str = ""
     side_failure: ReportedSideFailure | None = None
     excused_parts: tuple[str, ...] = ()
     skipped_checks: tuple[str, ...] = ()

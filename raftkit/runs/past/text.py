@@ -15,7 +15,7 @@ from raftkit.errors import NoSuchRun
 from raftkit.explain.server_names import blamed_headline
 from raftkit.model import SIMULATOR_VERSION, Blame, Failure, Result, Verdict
 from raftkit.model.harshness import Harshness
-from raftkit.report.checks.check_summary import CheckSummary
+from raftkit.report.checks.check_summary import CheckSummary, finding_counts
 from raftkit.report.checks.finding_text import beside_defects, finding_rate, findings_above
 from raftkit.report.ending import Counts, RunVerdict, count_texts, skipped_texts, verdict_word
 from raftkit.report.failure.advised_commands import more_lines, with_argument
@@ -86,8 +86,10 @@ def _first(run: SavedRun, report: RunReport) -> str:
     failures, findings = report.failures, report.findings
     if report.side_failure and not failures:
         return report.side_failure.title
+    if report.go_test_refusal and not failures:
+        return sanitize_line(report.go_test_refusal)
     if findings and not report.failed:
-        return sanitize_line(f"finding: {findings[0].reason}{_and_more(len(findings))}")
+        return sanitize_line(f"{findings[0].label}: {findings[0].reason}{_and_more(len(findings))}")
     if not failures:
         return "".join(skipped_texts(report.skipped_checks))
     more = _and_more(report.failure_count) + (f"; {pluralize(len(findings), 'finding')}" if findings else "")
@@ -106,7 +108,7 @@ def _verdict(run: SavedRun, report: RunReport) -> str:
         if is_under_way(run):
             return "RUNNING"
         return "UNSAVED" if run.is_unsaved else "KILLED"
-    return sanitize_line(verdict_word(report.verdict, report.share_passed[0]))
+    return sanitize_line(verdict_word(report.verdict))
 
 
 def start_time(run: SavedRun) -> str:
@@ -144,6 +146,7 @@ def run_text(run: SavedRun, width: int | None = None) -> Iterator[str]:
     )
     yield f"impl     {sanitize_line(report.implementation)}"
     counts = ["{:,} of {:,} passed".format(*report.share_passed), *count_texts(report.counts)[1:]]
+    counts += finding_counts(finding.label for finding in report.findings)
     skipped_checks = report.skipped_checks
     counts += skipped_texts(skipped_checks)
     yield f"verdict  {_verdict(run, report)}  {sanitize_line(', '.join(counts))}"
@@ -162,7 +165,7 @@ def run_text(run: SavedRun, width: int | None = None) -> Iterator[str]:
         yield f"listed   {len(report.tests)} of these runs (only those whose files were kept)"
     yield ""
     yield from report.side_failure.lines(report.schedule) if report.side_failure else ()
-    yield from map(sanitize_line, report.excused_parts)
+    yield from map(sanitize_line, filter(None, (report.go_test_refusal, *report.excused_parts)))
     listed = [test for test in report.tests if run.case in ("", test.name)]
     tests = [run.load_test(test) if test.has_failed else test for test in listed]
     failed = [replace(_record(run, test), folder=test.name) for test in tests if test.has_failed]
@@ -279,7 +282,8 @@ def _finding_line(finding: FindingReport, checked_runs: int) -> str:
     if finding.condition or finding.slow_places:
         seed += f" with {(finding.condition or Harshness.SLOW_PLACES).words}"
     rate = finding_rate(finding.count, finding.among or checked_runs, checked_runs)
-    return f"{'FINDING':<10}  {sanitize_line(finding.id)}  {seed}  {rate}"
+    word = "VIOLATION" if finding.confirmed else "FINDING"
+    return f"{word:<10}  {sanitize_line(finding.id)}  {seed}  {rate}"
 
 
 def _indented_failure(run: SavedRun, test: TestReport, width: int | None) -> Iterator[str]:

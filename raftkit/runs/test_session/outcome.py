@@ -21,7 +21,7 @@ from raftkit.runs.test_session.settings import Settings
 if TYPE_CHECKING:
     from raftkit.runs.batch.tally.findings import Findings
 
-_NEEDS_ALL_CHECKS = "--fail-on-warnings requires all checks to run, so the session did not pass"
+_NEEDS_ALL_CHECKS = "the session did not pass, because the state invariants were not checked to the end"
 
 
 @dataclass(kw_only=True)
@@ -58,13 +58,12 @@ class SessionOutcome:
             side_failure = reported_side_failure(
                 self.side_failure, self.settings.implementation, self.settings.mode
             )
-        has_finding = bool(self.findings and self.findings.first_runs)
         ending_of_runs = CommandEnding.of(self.ledger.known.values(), planned=len(self.ledger.plan.runs))
         skipped_in_checks = self.findings.skipped_checks if self.findings else frozenset()
         return replace(
             ending_of_runs,
             skipped_checks=ending_of_runs.skipped_checks | skipped_in_checks,
-            fails_on_finding=self.settings.mode.fail_on_remarks and has_finding,
+            fails_on_finding=bool(self.findings and self.findings.fail_command),
             side_failure=side_failure,
             excused_parts=self._excused_parts(),
             troubles=self.all_troubles,
@@ -106,8 +105,8 @@ class SessionOutcome:
         return time.monotonic() - self.started
 
     def note_missing_checks(self) -> None:
-        """Note that field checks were planned and not made. That matters if a finding would fail the session."""
-        if self.settings.mode.fail_on_remarks and _NEEDS_ALL_CHECKS not in self.troubles:
+        """Note that field checks were planned and not made. They might have failed the session."""
+        if _NEEDS_ALL_CHECKS not in self.troubles:
             self.troubles.append(_NEEDS_ALL_CHECKS)
 
     def check_summary(self) -> CheckSummary:

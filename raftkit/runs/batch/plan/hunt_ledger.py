@@ -32,8 +32,12 @@ FindingKeys = frozenset[tuple[str, ...]]
 
 
 def finding_keys(check: CheckedRun) -> FindingKeys:
-    """Return the kinds of finding that a further run has shown."""
-    return frozenset(broke.key for broke in (check.broke, *check.wrong_steps) if broke is not None)
+    """Return the kinds of finding after which a hunt makes fewer runs like this one.
+
+    A wrong step without evidence is not among them: the runs that are left out might have had that evidence.
+    """
+    steps = [step for step in check.wrong_steps if step.has_evidence]
+    return frozenset(broke.key for broke in (check.broke, *steps) if broke is not None)
 
 
 @dataclass(slots=True)

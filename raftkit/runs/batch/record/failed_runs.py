@@ -46,12 +46,7 @@ class FailedRunsReporter(BatchReporter):
     def finish(self, progress: RunProgress) -> None:
         spec = progress.spec
         for finding in progress.list_findings():
-            mode = replace(
-                spec.mode.under(finding.condition),
-                checks_rules=progress.findings.has_oracles,
-                # In gotest, a broken rule fails the repeat by itself.
-                fail_on_remarks=spec.mode.fail_on_remarks and not spec.is_gotest,
-            )
+            mode = replace(spec.mode.under(finding.condition), checks_rules=progress.findings.has_oracles)
             result = finding.record.result
             if finding.is_from_suite:
                 self._outcomes.add_finding(result.id, result.seed, crash_mode(spec.mode, result.id))

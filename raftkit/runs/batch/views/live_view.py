@@ -145,7 +145,7 @@ class _TableView(View):
         while progress.findings.news:
             finding = progress.findings.news.pop(0)
             for text in finding_head(finding, open_screen().width or COLUMNS):
-                self.line(text, "yellow")
+                self.line(text, "red" if finding.is_confirmed else "yellow")
             self.line(f"    {advised_commands(finding.record).get('why', finding.record.repeat)}", "dim")
 
     def summary(self, progress: RunProgress, next_step: str) -> None:

@@ -2,7 +2,7 @@
 
 from textwrap import dedent
 
-from raftkit.report.checks.finding_text import finding_sentence
+from raftkit.report.checks.finding_text import finding_title
 from raftkit.report.failure.advised_commands import advised_commands
 from raftkit.report.failure.needs import needs_row
 from raftkit.report.failure.short_failure import LABEL_WIDTH, rows_below_title
@@ -27,9 +27,7 @@ def page_state(progress: RunProgress, *, is_explaining: bool = False, is_over: b
         where = [tests_of(shown), *(f"also {group.count} × {failure_title(group.broke)}" for group in others)]
         problems.append(_problem(progress, defect.shown, title, shown.count, "; ".join(where)))
     findings = [
-        _problem(
-            progress, each.record, finding_sentence(each), each.count, f"first in {each.record.result.id}"
-        )
+        _problem(progress, each.record, finding_title(each), each.count, f"first in {each.record.result.id}")
         for each in progress.list_findings()
     ]
     counts = [*tally.tests.items(), *([("all", tally.all)] if len(tally.tests) > 1 else [])]

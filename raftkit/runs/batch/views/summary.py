@@ -18,7 +18,6 @@ from raftkit.report.checks.finding_text import (
     with_style,
 )
 from raftkit.report.defects import Defect
-from raftkit.report.ending import count_texts, skipped_texts
 from raftkit.report.failure.advised_commands import advised_commands, more_text
 from raftkit.report.failure.needs import needs_row
 from raftkit.report.failure.short_failure import Detail, has_cause, rows_below_title
@@ -204,10 +203,10 @@ def publish_batch(progress: RunProgress) -> None:
 
 def note_lines(progress: RunProgress) -> Iterator[Line]:
     """Yield what the counts leave out: inconclusive runs, skipped checks, remarks, and a failure outside the tests."""
-    tally = progress.tally
-    for text in (*_inconclusive(progress), *tally.unjudged.lines(), *tally.remarks.lines()):
+    tally, ending = progress.tally, progress.ending
+    remarks = tally.remarks.lines(ending.go_test_refusal)
+    for text in (*_inconclusive(progress), *tally.unjudged.lines(), *remarks, *ending.reasons):
         yield text, "yellow"
-    yield from ((text, "yellow") for text in progress.ending.reasons)
     yield from _near_miss_lines(progress)
     if (left_out := len(tally.groups) - GROUPS_IN_SUMMARY) > 0:
         yield f"{pluralize(left_out, 'rarer kind')} of failure not shown; --json lists all", ""
@@ -284,11 +283,9 @@ def last_lines(progress: RunProgress, word: str, names: str, style: str) -> Iter
 
 def _runs_text(progress: RunProgress) -> str:
     """Return ``58 runs, 3 failed, 232 not run``. The runs that are not named have passed."""
-    counts = progress.ending.counts
-    _, *others = count_texts(counts.shown)
-    others += [pluralize(len(findings), "finding")] if (findings := progress.list_findings()) else []
-    others += skipped_texts(progress.ending.skipped_checks)
-    return ", ".join([pluralize(counts.made, "run"), *others])
+    ending = progress.ending
+    _, *others = ending.count_texts(progress.check_summary().count_texts)
+    return ", ".join([pluralize(ending.counts.made, "run"), *others])
 
 
 def left_lines(progress: RunProgress) -> Iterator[Line]:
