@@ -57,6 +57,7 @@ class NotJudged:
         methods: The methods that ``instead`` lists because they are none of Raft's; untrusted.
         likely_names: Pairs of a paper's name and the name that it probably has here; untrusted.
         wrong_types: A sentence for each field that has the right name, and a value of another type.
+        to_find_out: If the oracles have dropped an apparent violation, how the user can tell whether it is a bug.
     """
 
     what: str
@@ -68,6 +69,7 @@ class NotJudged:
     # Hints are only for people, so two results that differ in them have skipped the same checks.
     likely_names: tuple[tuple[str, str], ...] = field(default=(), compare=False)
     wrong_types: tuple[str, ...] = field(default=(), compare=False)
+    to_find_out: str = field(default="", compare=False)
 
 
 def unknown_methods_text(methods: Iterable[str]) -> str:

@@ -6,6 +6,7 @@ checked.
 """
 
 from collections.abc import Collection, Iterable
+from dataclasses import dataclass
 
 from raftkit.model._failure import Remark
 from raftkit.model._result import NotJudged
@@ -16,6 +17,21 @@ UNFINISHED_SEARCH = "UnfinishedSearch"
 """The kind of remark for a history that the course's tester has accepted without finishing its check."""
 SIZE_LIMITS_UNCHECKED = "the limits on the size of the saved log and snapshot are not checked for files"
 """The warning for a Raft that saves in its own files. Stored runs have this text, so it must not change."""
+
+
+@dataclass(frozen=True, slots=True, order=True)
+class Suspicion:
+    """A check that was skipped at an apparent violation, and how the user can tell whether that is a bug."""
+
+    check: str
+    to_find_out: str
+
+
+def suspicions_of(not_judged: Iterable[NotJudged]) -> frozenset[Suspicion]:
+    """Return those among the oracles that a run has skipped."""
+    return frozenset(
+        Suspicion(name, each.to_find_out) for each in not_judged if each.to_find_out for name in each.oracles
+    )
 
 
 def skipped_checks_of(

@@ -82,7 +82,7 @@ def print_summary(terminal_reporter: Any, results: SessionResults) -> None:
     lines.append("")
     lines += UncheckedSummary(result.not_judged for result in run_results).lines()
     lines += RemarksTold(result.remarks for result in run_results).lines()
-    lines += ending.reasons
+    lines += ending.notes
     lines += [f"warning: {text}" for text in results.warnings]
     defects = results.records.defects()
     if len(defects) > 1:

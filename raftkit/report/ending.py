@@ -18,8 +18,9 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any, Self
 
-from raftkit.model import Remark, Result, Verdict, skipped_checks_of
+from raftkit.model import Remark, Result, Suspicion, Verdict, skipped_checks_of, suspicions_of
 from raftkit.report.checks.remarks import remark_lines
+from raftkit.report.checks.unchecked import suspicion_lines
 from raftkit.report.failure.side_failure import ReportedSideFailure
 from raftkit.support.exit_codes import Exit
 from raftkit.support.text import pluralize
@@ -136,6 +137,8 @@ class CommandEnding:
 
     Attributes:
         skipped_checks: The names of the checks that some run has skipped. They never change the verdict.
+        suspicions: Those of them that were skipped at an apparent violation. The user should look into that before
+            running other tests, so a pass with one suggests none.
         lacks_tests: Whether a run is missing that a pass needs. A batch needs only one seed of each test.
         fails_on_finding: Whether a finding is confirmed, or there is any and ``--fail-on-warnings`` is given.
         go_test_refusal: Why plain ``go test`` would run no test of the lab. Only ``gotest`` fails for that.
@@ -153,6 +156,7 @@ class CommandEnding:
 
     counts: Counts
     skipped_checks: frozenset[str] = frozenset()
+    suspicions: frozenset[Suspicion] = frozenset()
     lacks_tests: bool = False
     fails_on_finding: bool = False
     go_test_refusal: Remark | None = None
@@ -177,7 +181,12 @@ class CommandEnding:
         skipped_checks: frozenset[str] = frozenset()
         for result in results:
             skipped_checks |= skipped_checks_of(result.not_judged, result.remarks, result.warnings)
-        return cls(counts=counts, skipped_checks=skipped_checks, lacks_tests=bool(counts.missing))
+        return cls(
+            counts=counts,
+            skipped_checks=skipped_checks,
+            suspicions=suspicions_of(each for result in results for each in result.not_judged),
+            lacks_tests=bool(counts.missing),
+        )
 
     @property
     def verdict(self) -> RunVerdict:
@@ -210,6 +219,11 @@ class CommandEnding:
             reasons += remark_lines(self.go_test_refusal, "error: ")
         return [*reasons, *self.excused_parts]
 
+    @property
+    def notes(self) -> list[str]:
+        """What a last screen must say beside the failures: the suspicions, and the ``reasons``."""
+        return [*suspicion_lines(self.suspicions), *self.reasons]
+
     def count_texts(self, findings: Sequence[str] = ()) -> list[str]:
         """Return the counts of a last line, the passes first. ``findings`` are the texts that count those."""
         refused = [GO_TEST_REFUSES] if self.go_test_refusal else []
@@ -226,6 +240,11 @@ class CommandEnding:
         return self.verdict is RunVerdict.PASSED
 
     @property
+    def suggests_tests(self) -> bool:
+        """Whether the last screen may say what to test next."""
+        return self.has_passed and not self.suspicions
+
+    @property
     def word(self) -> str:
         """What the last line begins with."""
         return verdict_word(self.verdict)
@@ -239,11 +258,13 @@ class CommandEnding:
 
     def as_json(self) -> dict[str, Any]:
         """Return the fields that all JSON reports share."""
+        suspected = sorted({each.check for each in self.suspicions})
         return {
             "verdict": self.verdict.value,
             "counts": self.counts.shown,
             "not_run": self.counts.not_run,
             **({"skipped_checks": sorted(self.skipped_checks)} if self.skipped_checks else {}),
+            **({"skipped_at_violations": suspected} if suspected else {}),
             **({"go_test_refusal": self.go_test_refusal.summary} if self.go_test_refusal else {}),
             **({"side_failure": self.side_failure.as_json()} if self.side_failure else {}),
             **({"excused_parts": self.excused_parts} if self.excused_parts else {}),

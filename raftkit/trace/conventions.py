@@ -31,6 +31,7 @@ class Convention(Enum):
     def __init__(self, seen: str, wanted: str) -> None:
         self.seen = seen
         self.wanted = wanted
+        self.to_find_out = f"test a version of your Raft with {wanted}"
 
     GRANT_IS_A_VOTE = (
         "a reply grants a vote, but another of its flags may overrule that",

@@ -168,7 +168,7 @@ class Reporter:
 
         checks = results.outcome.check_summary()
         next_step = ""
-        if ending.has_passed and not checks.findings and not self._options.quiet:
+        if ending.suggests_tests and not checks.findings and not self._options.quiet:
             next_step = suggest_next_step()
         durations = []
         if self._options.durations is not None:

@@ -83,6 +83,11 @@ class Objections:
         for convention in doubted_in_side_runs(self._record.reader):
             skipped.setdefault(convention, {})["saved_first"] = None
         return tuple(
-            NotJudged(what=convention.wanted, instead=convention.seen, oracles=tuple(oracles))
+            NotJudged(
+                what=convention.wanted,
+                instead=convention.seen,
+                oracles=tuple(oracles),
+                to_find_out=convention.to_find_out,
+            )
             for convention, oracles in skipped.items()
         )

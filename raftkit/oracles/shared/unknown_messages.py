@@ -148,7 +148,12 @@ class UnknownMessages:
             if skipped:
                 instead = f"{observation} (not read: {listed})"
                 found.append(
-                    NotJudged(what="only messages that raftkit can read", instead=instead, oracles=skipped)
+                    NotJudged(
+                        what="only messages that raftkit can read",
+                        instead=instead,
+                        oracles=skipped,
+                        to_find_out="turn off the messages that raftkit cannot read, and run the test again",
+                    )
                 )
         return tuple(found)
 

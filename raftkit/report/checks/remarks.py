@@ -54,7 +54,7 @@ class RemarksTold:
     def headlines(self, error: Remark | None = None) -> list[str]:
         """Return only the first sentence of each of those."""
         remarks = [remark for remark in self._first.values() if remark != error]
-        return [line for remark in remarks for line in _wrapped("warning: ", remark.summary)]
+        return [line for remark in remarks for line in labelled_rows("warning: ", remark.summary)]
 
     def as_json(self) -> list[dict[str, Any]]:
         """Return the same for programs."""
@@ -73,12 +73,13 @@ class RemarksTold:
 def remark_lines(remark: Remark, label: str, runs: str = "") -> list[str]:
     """Return the report of a remark. ``runs`` follows its first sentence."""
     return [
-        *_wrapped(label, remark.summary + runs),
-        *_wrapped("  wanted  ", remark.expected),
-        *_wrapped("  seen    ", remark.observed),
-        *_wrapped("  try     ", remark.advice + _MORE_ADVICE.get(remark.kind, "")),
+        *labelled_rows(label, remark.summary + runs),
+        *labelled_rows("  wanted  ", remark.expected),
+        *labelled_rows("  seen    ", remark.observed),
+        *labelled_rows("  try     ", remark.advice + _MORE_ADVICE.get(remark.kind, "")),
     ]
 
 
-def _wrapped(label: str, text: str) -> list[str]:
+def labelled_rows(label: str, text: str) -> list[str]:
+    """Return a row of a warning, wrapped."""
     return wrap_words(sanitize_line(text), WIDTH, initial_indent=label, subsequent_indent=_GAP)

@@ -2,15 +2,33 @@
 
 import json
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
-from raftkit.model import APP_UNDECODED, NotJudged, unknown_methods_text
-from raftkit.support.text import pluralize, sanitize_line
+from raftkit.model import APP_UNDECODED, NotJudged, Suspicion, unknown_methods_text
+from raftkit.report.checks.remarks import labelled_rows
+from raftkit.support.text import listed, pluralize, sanitize_line
 
 MOST_TOLD = 8
 """Different things seen instead; an implementation could say another one in every run."""
+MOST_NAMED = 3
+"""Checks in the warning about suspicions. One unread message can stand in the way of nine."""
+MOST_ADVICE = 2
+
+
+def suspicion_lines(suspicions: Collection[Suspicion]) -> list[str]:
+    """Return the warning that checks were skipped at an apparent violation, and how to find out; mostly nothing."""
+    if not suspicions:
+        return []
+    checks = sorted({each.check for each in suspicions})
+    named = listed(checks) if len(checks) <= MOST_NAMED else pluralize(len(checks), "check")
+    lines = labelled_rows(
+        "warning: ", f"raftkit skipped {named} at an apparent violation"
+    )
+    for advice in sorted({each.to_find_out for each in suspicions})[:MOST_ADVICE]:
+        lines += labelled_rows("  try     ", advice)
+    return lines
 
 
 @dataclass(slots=True)

@@ -329,7 +329,7 @@ class Console:
             checked = checks.extent.lines(is_clean=is_clean)
             publish_run(
                 last,
-                [*table(results, self._planned, ending), *unchecked, *remarks, *checked, *ending.reasons],
+                [*table(results, self._planned, ending), *unchecked, *remarks, *checked, *ending.notes],
                 defects,
                 findings=finding_annotations(checks, ending),
             )
@@ -339,11 +339,11 @@ class Console:
         if checks.extent.reason or not self.is_quiet:
             below[:0] = checks.extent.screen_lines(is_clean=is_clean, width=self._screen.width)
         if self._failures:
-            for line in ending.reasons:  # the last screen belongs to the first defect
+            for line in ending.notes:  # the last screen belongs to the first defect
                 self._screen.line(line, "yellow")
             self._print_defects(results, ending, defects, checks, [*below, last])
         else:
-            below += ending.reasons
+            below += ending.notes
             self._print_notes(results, ending)
             self._print_findings(checks, [*below, last])
         for line in below:

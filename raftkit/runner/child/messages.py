@@ -8,7 +8,7 @@ import signal
 import msgspec
 
 from raftkit.errors import Refusal
-from raftkit.model import CHECK_NOT_STARTED, Failure, Result
+from raftkit.model import CHECK_NOT_STARTED, Failure, Result, Suspicion
 from raftkit.runner.request import LogEvent, RunRequest
 from raftkit.support.processes.own_work import Activity
 
@@ -133,6 +133,7 @@ class FieldsChecked(msgspec.Struct, frozen=True, tag="fields checked"):
     blind_spot: str = ""
     rules: int = 0
     has_skipped: bool = False
+    suspicions: frozenset[Suspicion] = frozenset()
     could_not_start: bool = False
 
     @classmethod

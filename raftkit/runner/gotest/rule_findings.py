@@ -3,7 +3,7 @@
 from dataclasses import dataclass, replace
 from typing import Self
 
-from raftkit.model import CHECK_NOT_STARTED, Failure
+from raftkit.model import CHECK_NOT_STARTED, Failure, Suspicion
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -17,6 +17,7 @@ class RuleCheck:
         has_messages: Whether the oracles could read its messages.
         blind_spot: Why not all rules were checked; mostly empty.
         skipped_checks: The checks that could not judge all of the run.
+        suspicions: Those of them that were skipped at an apparent violation.
         could_not_start: Whether the program with taps has ended before its first message, unlike the one without.
         stall: What was overdue at the end, if that was sought.
         late_pauses_ns: When that time began, if it had pauses.
@@ -29,6 +30,7 @@ class RuleCheck:
     has_messages: bool = False
     blind_spot: str = ""
     skipped_checks: frozenset[str] = frozenset()
+    suspicions: frozenset[Suspicion] = frozenset()
     could_not_start: bool = False
     stall: str = ""
     late_pauses_ns: int | None = None

@@ -185,6 +185,7 @@ def record_of_check(run: GoTestRun, mode: RunMode) -> CheckedRun:
         has_messages=check.has_messages,
         blind_spot=check.blind_spot,
         skipped_checks=tuple(sorted(check.skipped_checks)),
+        suspicions=tuple(sorted(check.suspicions)),
         could_not_start=check.could_not_start,
     )
 

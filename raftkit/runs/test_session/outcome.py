@@ -60,9 +60,11 @@ class SessionOutcome:
             )
         ending_of_runs = CommandEnding.of(self.ledger.known.values(), planned=len(self.ledger.plan.runs))
         skipped_in_checks = self.findings.skipped_checks if self.findings else frozenset()
+        suspected_in_checks = self.findings.suspicions if self.findings else frozenset()
         return replace(
             ending_of_runs,
             skipped_checks=ending_of_runs.skipped_checks | skipped_in_checks,
+            suspicions=ending_of_runs.suspicions | suspected_in_checks,
             fails_on_finding=bool(self.findings and self.findings.fail_command),
             side_failure=side_failure,
             excused_parts=self._excused_parts(),

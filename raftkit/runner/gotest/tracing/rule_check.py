@@ -5,7 +5,7 @@ from dataclasses import replace
 from functools import partial
 
 from raftkit.errors import MachineFault
-from raftkit.model import Failure
+from raftkit.model import Failure, suspicions_of
 from raftkit.runner.child.client import RunCancelled
 from raftkit.runner.gotest.check_names import all_checks
 from raftkit.runner.gotest.process import ProcessResult
@@ -66,6 +66,7 @@ def _check(
         events=judged.lines - judged.log_lines,
         has_messages=judged.has_read_messages or bool(judged.objection),
         skipped_checks=judged.skipped_checks | check.skipped_checks,
+        suspicions=suspicions_of(judged.not_judged) | check.suspicions,
     )
     if objection := judged.objection:
         evidence = replace(objection.failure.any_evidence, rule_broken_ns=objection.at_ns)
@@ -109,4 +110,5 @@ def _with_fields(
         rules=max(check.rules for check in checks),
         blind_spot=next((check.blind_spot for check in checks if check.blind_spot), ""),
         skipped_checks=frozenset().union(*(check.skipped_checks for check in checks)),
+        suspicions=frozenset().union(*(check.suspicions for check in checks)),
     )

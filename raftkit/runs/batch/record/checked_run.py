@@ -3,7 +3,7 @@
 
 import msgspec
 
-from raftkit.model import Remark
+from raftkit.model import Remark, Suspicion
 from raftkit.model.harshness import Harshness
 from raftkit.runner.explaining.failure_signature import FailureSignature
 
@@ -22,6 +22,7 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         has_messages: Whether the oracles have judged its messages. In a suite, they do that in the first run.
         blind_spot: Why not all rules could be checked; mostly empty.
         skipped_checks: The checks that could not judge all of it, sorted.
+        suspicions: Those of them that were skipped at an apparent violation, sorted.
         could_not_start: Whether an error of raftkit is that reason, and nothing was checked.
         turn: The row of ``hunt_shares.py`` that has paid for it, and ``work`` how much.
         crash_test: The test of raftkit's own that it has run instead; see ``crash_tests.py``.
@@ -38,6 +39,7 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     has_messages: bool = False
     blind_spot: str = ""
     skipped_checks: tuple[str, ...] = ()
+    suspicions: tuple[Suspicion, ...] = ()
     could_not_start: bool = False
     crash_test: str = ""
     remark: Remark | None = None

@@ -205,7 +205,7 @@ def note_lines(progress: RunProgress) -> Iterator[Line]:
     """Yield what the counts leave out: inconclusive runs, skipped checks, remarks, and a failure outside the tests."""
     tally, ending = progress.tally, progress.ending
     remarks = tally.remarks.lines(ending.go_test_refusal)
-    for text in (*_inconclusive(progress), *tally.unjudged.lines(), *remarks, *ending.reasons):
+    for text in (*_inconclusive(progress), *tally.unjudged.lines(), *remarks, *ending.notes):
         yield text, "yellow"
     yield from _near_miss_lines(progress)
     if (left_out := len(tally.groups) - GROUPS_IN_SUMMARY) > 0:

@@ -74,6 +74,7 @@ class SuiteWorker:
             rules=check.rules,
             blind_spot=check.blind_spot,
             skipped_checks=(STATE_INVARIANTS,) if check.has_skipped else (),
+            suspicions=tuple(sorted(check.suspicions)),
             could_not_start=check.could_not_start,
             wall_seconds=round(time.monotonic() - began, 6),
         )
