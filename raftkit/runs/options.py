@@ -35,7 +35,7 @@ RUN_OPTIONS = {
     "--replace-persister": "Go only. Use raftkit's Persister instead of the lab's own, as grade does if it "
     "cannot use the handout's.",
     "--race": "Find data races between threads or goroutines. For Python, this also turns on --preempt.",
-    "--fail-on-warnings": "Also fail if a passing run breaks a rule of Raft (a finding), or gets a warning about "
+    "--fail-on-warnings": "Also fail if a passing run has an unconfirmed finding, or gets a warning about "
     "poor behaviour, such as too many heartbeats.",
     "--clock": "The clock: virtual or real. Use real if a Go lab stops virtual time. Runs in real time cannot be "
     "repeated.",

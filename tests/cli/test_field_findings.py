@@ -1,4 +1,4 @@
-"""``test`` and ``stress`` check the fields of runs that pass. A wrong step is a finding, and fails nothing."""
+"""``test`` and ``stress`` check the fields of runs that pass. A wrong step with evidence fails the command."""
 
 import json
 import re
@@ -48,12 +48,11 @@ def stress(lab):
     return run(lab, "stress", TEST, "-n", "10", "--seed", "1", "-o", "batch")
 
 
-@pytest.mark.nightly
-def test_stress_names_the_line_once_and_passes(stress):
+def test_stress_names_the_line_once_and_fails_no_run(stress):
     done, report = stress
-    assert (done.returncode, report["counts"]["passed"], lines_of(report)) == (0, 10, [LINE])
+    assert (done.returncode, report["counts"]["passed"], lines_of(report)) == (1, 10, [LINE])
     assert report["findings"][0]["count"] == report["checked"]["runs"] > 1
-    assert done.stdout.splitlines()[-1].startswith("PASS  10 runs, 1 finding")
+    assert done.stdout.splitlines()[-1].startswith("FAIL  10 runs, 0 failed, 1 safety violation")
 
 
 def test_fields_are_recorded_until_soon_after_the_step_and_why_says_so(lab, stress):
@@ -63,30 +62,26 @@ def test_fields_are_recorded_until_soon_after_the_step_and_why_says_so(lab, stre
 
 
 @pytest.mark.nightly
-@pytest.mark.parametrize(("options", "code", "word"), [((), 0, "PASS"), (("--fail-on-warnings",), 1, "FAIL")])
-def test_the_repeat_command_shows_it_again(lab, stress, options, code, word):
-    done, report = run(lab, *shlex.split(stress[1]["findings"][0]["repeat"])[1:], *options)
-    assert (done.returncode, lines_of(report)) == (code, [LINE])
-    assert done.stdout.splitlines()[-1].startswith(f"{word}  1 passed, 1 finding")
+def test_the_repeat_command_shows_it_again(lab, stress):
+    done, report = run(lab, *shlex.split(stress[1]["findings"][0]["repeat"])[1:])
+    assert (done.returncode, lines_of(report)) == (1, [LINE])
+    assert done.stdout.splitlines()[-1].startswith("FAIL  1 passed, 0 failed, 1 safety violation")
     assert report["checked"]["with_fields"] == 1
     assert done.stdout.splitlines()[-2].startswith("  more ")
     assert f"raft.py:{LINE} " in run_raftkit("why", cwd=lab).stdout
 
 
 @pytest.mark.nightly
-@pytest.mark.parametrize(
-    ("command", "level", "tag"),
-    [("stress -n 1", "warning", "system-out"), ("test --fail-on-warnings", "error", "failure")],
-)
-def test_it_is_in_every_output_and_stays_open_until_it_is_mended(tmp_path, monkeypatch, command, level, tag):
+@pytest.mark.parametrize("command", ["stress -n 1", "test"])
+def test_it_is_in_every_output_and_stays_open_until_it_is_mended(tmp_path, monkeypatch, command):
     (tmp_path / "raft.py").write_text(WRONG)
     monkeypatch.setenv("GITHUB_ACTIONS", "true")
     done, report = run(
         tmp_path, *command.split(), TEST, "--seed", "1", "--oracles", "all", "--junit", "r.xml"
     )
-    assert f"::{level} file=raft.py,line={LINE},title=finding" in done.stderr
+    assert f"::error file=raft.py,line={LINE},title=safety violation" in done.stderr
     (told,) = ElementTree.parse(tmp_path / "r.xml").findall(".//testcase/*")
-    assert told.tag == tag
+    assert told.tag == "failure"
     assert report["findings"][0]["summary"] in told.text
 
     assert lines_of(run(tmp_path, "test", "--lf")[1]) == [LINE]
@@ -123,9 +118,8 @@ main(["test", "--seed", "1", "-j", "1", "--json", "/dev/stderr", *sys.argv[2:]])
 @pytest.mark.parametrize(
     ("arguments", "verdict", "lines"),
     [
-        (["whole"], "passed", [LINE]),
-        (["interrupted"], "passed", []),
-        (["interrupted", "--fail-on-warnings"], "inconclusive", []),
+        (["whole"], "failed", [LINE]),
+        (["interrupted"], "inconclusive", []),
     ],
 )
 def test_the_whole_test_is_checked_and_a_pipe_waits_for_that(lab, arguments, verdict, lines):
@@ -137,17 +131,16 @@ def test_the_whole_test_is_checked_and_a_pipe_waits_for_that(lab, arguments, ver
     assert ("was interrupted" in done.stdout) is (not lines)
 
 
-@pytest.mark.parametrize(("options", "code"), [((), 0), (("--fail-on-warnings",), 3)])
-def test_a_save_during_the_checks_does_not_pass_for_a_clean_check(tmp_path, options, code):
+def test_a_save_during_the_checks_does_not_pass_for_a_clean_check(tmp_path):
     (tmp_path / "raft.py").write_text(WRONG)
-    command = [sys.executable, "-c", SHORT_WHOLE_TEST, "saved", *options]
+    command = [sys.executable, "-c", SHORT_WHOLE_TEST, "saved"]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
     assert (
         done.returncode,
         "was stopped, because raft.py changed" in done.stdout,
         "no finding" in done.stdout,
     ) == (
-        code,
+        3,
         True,
         False,
     )
@@ -159,6 +152,23 @@ def test_two_mistakes_in_one_run_are_two_findings(tmp_path):
     (tmp_path / "raft.py").write_text(WRONG.replace(CUTS, lowers_term + CUTS))
     _, report = run(tmp_path, "test", TEST, "--seed", "1", "--oracles", "all")
     assert sorted(lines_of(report)) == [LINE, WRONG[: WRONG.index(CUTS)].count("\n") + 1]
+
+
+def test_a_resumed_batch_still_fails(lab, stress):
+    done, report = run(lab, "stress", "--resume", "batch")
+    assert (done.returncode, [each["confirmed"] for each in report["findings"]]) == (1, [True])
+
+
+@pytest.mark.nightly
+def test_the_courses_checks_alone_pass_it(lab):
+    done, report = run(lab, "stress", TEST, "-n", "10", "--seed", "1", "--oracles", "lab")
+    assert (done.returncode, report["findings"]) == (0, [])
+
+
+@pytest.mark.nightly
+def test_an_endless_batch_stops_at_it(lab):
+    done, report = run(lab, "stress", TEST, "--seed", "1", "--until-fail")
+    assert (done.returncode, report["counts"]["failed"], lines_of(report)) == (1, 0, [LINE])
 
 
 def test_a_named_test_is_not_checked(lab):

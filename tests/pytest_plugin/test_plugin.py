@@ -37,6 +37,14 @@ def test_a_test_can_be_named_without_its_seed(pytester: pytest.Pytester, write) 
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(("other_test", "code"), [("", 5), ("def test_other(): pass", 0)])
+def test_a_session_without_an_applicable_test_does_not_pass(pytester, write, other_test, code):
+    folder = write("return failed(request, verdict=Verdict.NOT_APPLICABLE)")
+    (folder / "test_other.py").write_text(other_test)
+    assert pytester.runpytest(str(folder), "--impl", f"{folder}/raft.py", "--seed", "7").ret == code
+
+
+@pytest.mark.slow
 def test_passes_and_failures_are_reported_in_pytest_s_way(pytester: pytest.Pytester, write) -> None:
     folder = write(FAIL_SECOND)
     result = pytester.runpytest(str(folder), "--impl", f"{folder}/raft.py", "--seed", "7")

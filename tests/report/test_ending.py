@@ -29,7 +29,7 @@ CASE = JunitCase(classname="2A", name="TestOne", seconds=1.5, outcome=None)
         (Counts(passed=1, inconclusive=1), {}, "INCONCLUSIVE", 3),
         (Counts(failed=1), {"troubles": ("the disk is full",)}, "FAIL", 1),
         (Counts(), {"troubles": ("the disk is full",)}, "INCONCLUSIVE", 3),
-        (Counts(not_applicable=1), {}, "NOTHING RUN", 0),
+        (Counts(not_applicable=1), {}, "NOTHING RUN", 5),
         (Counts(missing=1), {"refusal": "it has no class"}, "NOTHING RUN", 4),
         (Counts(passed=1), {"refusal": "does it save?"}, "INCONCLUSIVE", 4),
         (Counts(passed=1), {"is_under_way": True}, "INCOMPLETE", 3),
@@ -76,7 +76,7 @@ def test_only_the_passes_are_named_even_if_there_are_none():
 
 
 def test_a_finding_whose_seed_has_no_case_is_the_output_of_the_suite():
-    finding = replace(CASE, name="TestOne[10000001]", outcome=JunitOutcome("failure", "", "two leaders"))
+    finding = replace(CASE, name="TestOne[10000001]", output="two leaders")
     [suite] = ElementTree.fromstring(command_junit_xml("lab", [CASE], PASSED, 2, [finding]))
     assert (suite.get("tests"), suite.get("failures")) == ("1", "0")
     assert suite.findtext("system-out").endswith("two leaders")

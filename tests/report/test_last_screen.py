@@ -181,7 +181,7 @@ def test_only_the_first_finding_of_a_pass_has_its_report() -> None:
     records = [failed(test, code=code(7, headline=f"a mistake in {test}")) for test in ("A2B", "B2B")]
     findings = [ReportedFinding(record, record.folder, None, count=1, among=1) for record in records]
     lines = closing_findings(findings, 1, [], 80)
-    assert lines[:2] == ["other findings:", "  a mistake in B2B (raft.go:7)  raftkit why b2b"]
+    assert lines[:2] == ["other findings:", "  unconfirmed: a mistake in B2B (raft.go:7)  raftkit why b2b"]
     for is_verbose, reports in ((False, 1), (True, 2)):
         assert (
             closing_findings(findings, 1, [], 80, is_verbose=is_verbose).count("  cause   S0 did it")

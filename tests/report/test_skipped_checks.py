@@ -12,7 +12,7 @@ import pytest
 from raftkit_command import run_raftkit
 from stress_fakes import asked, entry
 
-from raftkit.model import NotJudged, Result, Verdict
+from raftkit.model import NotJudged, Result, Verdict, suspicions_of
 from raftkit.report.ending import CommandEnding
 from raftkit.report.screen.console import last_line
 from raftkit.runs.batch.record.checked_run import CheckedRun
@@ -95,6 +95,19 @@ def test_a_run_of_an_earlier_release_gets_its_count_from_its_tests(tmp_path):
     lines = list(run_text(SavedRun(tmp_path)))
     assert "verdict  PASS  1 of 1 passed, 2 checks skipped" in lines
     assert "\x1b" not in "".join(lines)
+
+
+@pytest.mark.parametrize("to_find_out", ["turn it off", ""])
+@pytest.mark.parametrize("is_in_checked_run", [True, False])
+def test_a_skip_at_an_apparent_violation_replaces_the_next_tests(tmp_path, to_find_out, is_in_checked_run):
+    skipped = (replace(unread("a"), to_find_out=to_find_out),)
+    check = CheckedRun(skipped_checks=("a",), suspicions=tuple(suspicions_of(skipped)))
+    progress = RunProgress(tmp_path, asked(tests=1), jobs=1)
+    progress.add(entry(100, checks=(check,)) if is_in_checked_run else entry(100, not_judged=skipped))
+    ending = progress.ending
+    assert (ending.exit_code, ending.suggests_tests) == (0, not to_find_out)
+    assert ending.as_json().get("skipped_at_violations") == (["a"] if to_find_out else None)
+    assert any("turn it off" in text for text, _ in summary_lines(progress)) is bool(to_find_out)
 
 
 # --- whole commands ---

@@ -31,6 +31,11 @@ def test_an_old_session_gets_its_counts_and_its_skipped_checks(tmp_path):
     assert report.skipped_checks == ("elected", "one_vote")
 
 
+@pytest.mark.parametrize(("passed", "verdict"), [(0, "empty"), (1, "passed")])
+def test_an_old_session_without_an_applicable_test_has_not_passed(tmp_path, passed, verdict):
+    assert session(tmp_path, verdict="passed", passed=passed, not_applicable=1).report.verdict == verdict
+
+
 @pytest.mark.parametrize(
     ("head", "option", "version"),
     [

@@ -21,7 +21,7 @@ from raftkit.runs.test_session.settings import Settings
 if TYPE_CHECKING:
     from raftkit.runs.batch.tally.findings import Findings
 
-_NEEDS_ALL_CHECKS = "the session did not pass, because the state invariants were not checked to the end"
+_NEEDS_ALL_CHECKS = "the session cannot pass, because the state invariants were not checked to the end"
 
 
 @dataclass(kw_only=True)

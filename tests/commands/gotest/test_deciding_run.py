@@ -22,8 +22,9 @@ LATE = Ending(Verdict.FAILED, Failure(kind="TestFailed", summary="one(1) failed 
 RACE = Ending(Verdict.FAILED, Failure(kind="DataRace", summary="two writes"))
 SKIP = Ending(Verdict.VACUOUS, Failure(kind="Skipped", summary="not today"))
 RULE = {"broken_rule": Failure(kind="VotedTwice", summary="two votes")}
+SUSPECTED = Failure(kind=WRONG_STEP, summary="", variant="first")
 STEPS = {
-    "wrong_steps": tuple(Failure(kind=WRONG_STEP, summary="", variant=name) for name in ("first", "second"))
+    "wrong_steps": (SUSPECTED, Failure(kind=WRONG_STEP, summary="", variant="second", witness="a clone"))
 }
 STALL, LATE_STALL = {"stall": "no leader"}, {"stall": "no leader", "late_pauses_ns": 9 * SECOND}
 CHECKED, HARSH = RunMode(checks_rules=True), RunMode(condition=Harshness.SLOW_PLACES)
@@ -73,6 +74,7 @@ CASES = {
     "a checked pass": (CHECKED, {}, {}, "taps", None),
     "a broken rule": (CHECKED, {}, {"taps": RULE | STEPS}, "taps", "VotedTwice"),
     "a wrong step": (CHECKED, {}, {"taps": STEPS}, "taps", WRONG_STEP),
+    "a wrong step without evidence": (CHECKED, {}, {"taps": {"wrong_steps": (SUSPECTED,)}}, "taps", None),
     "a failure that taps have caused": (CHECKED, {"taps": LATE}, {}, "taps plain", None),
     "taps that end a run at once": (CHECKED, {"taps": LATE}, {"taps": {"has_messages": False}}, "taps plain", "HarnessFault"),
     "a pass whose messages cannot be read": (CHECKED, {}, {"taps": {"has_messages": False}}, "taps", None),
@@ -139,7 +141,8 @@ def test_a_hunt_without_taps_makes_only_the_slow_run():
 @pytest.mark.parametrize(
     ("sought", "how", "found"),
     [
-        ("", {}, "first"),
+        ("", {}, "second"),
+        ("first", {}, "first"),
         ("", {"purpose": ForRuleCheck(reads_fields=False)}, None),
         ("second", {}, "second"),
         ("second", {"has_taps": False}, None),

@@ -1,4 +1,4 @@
-"""A hunt checks some of the runs that pass, and reports what it finds without changing the verdict."""
+"""A hunt checks some of the runs that pass, and reports what it finds without failing a run."""
 
 import json
 import shlex
@@ -103,13 +103,13 @@ def hunt(lab):
 
 @pytest.mark.nightly
 @in_go
-def test_a_finding_has_its_line_and_fails_nothing(hunt):
+def test_a_finding_has_its_line_and_fails_the_command_but_no_run(hunt):
     done, report = hunt
     (finding,) = report["findings"]
     assert (
         done.returncode,
         report["counts"]["passed"],
-    ) == (0, 10)
+    ) == (1, 10)
     assert (finding["failure"]["kind"], finding["seed"]) == ("CommittedWithoutMajority", FIRST_CHECKED)
     last_screen = " ".join(" ".join(done.stdout.splitlines()[-23:]).split())
     line, runs = finding["failure"]["code"]["line"], finding["among"]
@@ -138,7 +138,7 @@ def test_runs_shows_a_finding(lab, hunt):
     (finding,) = hunt[1]["findings"]
     listed = run_raftkit("runs", cwd=lab).stdout.splitlines()
     (row,) = (line for line in listed if line.startswith("hunt "))
-    assert "PASS" in row
+    assert "FAIL" in row
     assert row.endswith(f"(replication.go:{finding['failure']['code']['line']})")
     shown = run_raftkit("runs", "show", "hunt", cwd=lab).stdout
     assert (
@@ -160,14 +160,14 @@ def test_the_page_shows_a_finding(lab, hunt, monkeypatch, tmp_path):
     (state,) = states
     (shown,) = state.findings
     assert (state.failed, state.problems, state.checked) == (0, [], hunt[1]["checked"]["runs"])
-    assert (shown.title, shown.count) == (finding["summary"], finding["count"])
+    assert (shown.title, shown.count) == (f"safety violation: {finding['summary']}", finding["count"])
     assert shown.folder == folder / finding["folder"]
 
 
 @pytest.mark.nightly
 @in_go
 def test_neither_jobs_nor_a_break_change_the_findings(lab, hunt):
-    stopped, first = gotest(lab, *HUNT, "-x", "--fail-on-warnings", "-o", "parts", "--junit", "junit.xml")
+    stopped, first = gotest(lab, *HUNT, "-x", "-o", "parts", "--junit", "junit.xml")
     assert (stopped.returncode, first["counts"]["failed"], first["not_run"] > 0) == (1, 0, True)
     assert "<failure" in (lab / "junit.xml").read_text()
     done, report = gotest(lab, "--resume", "parts", jobs=3)
@@ -180,8 +180,8 @@ def test_neither_jobs_nor_a_break_change_the_findings(lab, hunt):
 
 @in_go
 def test_the_labs_checks_alone_give_the_same_runs(lab, hunt):
-    _, report = gotest(lab, *HUNT, "--oracles", "lab")
-    assert (report["checked"]["runs"], report["findings"]) == (0, [])
+    done, report = gotest(lab, *HUNT, "--oracles", "lab")
+    assert (done.returncode, report["checked"]["runs"], report["findings"]) == (0, 0, [])
     assert [each["lab_seconds"] for each in report["tests"]] == [
         each["lab_seconds"] for each in hunt[1]["tests"]
     ]

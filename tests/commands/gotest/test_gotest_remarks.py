@@ -59,7 +59,7 @@ def test_each_loop_is_named_and_fails_only_on_request(lab):
 
 
 @pytest.mark.nightly
-def test_a_finding_of_the_checks_that_go_test_runs_is_a_remark(tmp_path):
+def test_a_finding_of_the_checks_that_go_test_runs_fails_the_command_after_its_tests(tmp_path):
     make_package(tmp_path, "func TestOne(t *testing.T) {}")
     (tmp_path / "src/raft/debug.go").write_text(
         'package raft\nimport ("log"; "sync")\n'
@@ -67,7 +67,11 @@ def test_a_finding_of_the_checks_that_go_test_runs_is_a_remark(tmp_path):
         "func DPrintf(format string, a ...interface{}) { log.Printf(format, a...) }\n"
         'func describe() { for { DPrintf("%d", "text") } }\n'
     )
-    test = results(tmp_path, *ONE_SEED)["TestOne"]
+    done = gotest(tmp_path, *ONE_SEED, "--json", "r.json")
+    report = json.loads((tmp_path / "r.json").read_text())
+    assert (done.returncode, report["verdict"]) == (1, "failed")
+    assert done.stdout.splitlines()[-1].startswith("FAIL  1 passed, 0 failed, go test would refuse the lab")
+    (test,) = report["tests"]
     (remark,) = test["remarks"]
     assert (test["verdict"], remark["kind"]) == ("passed", "VetFinding")
     assert " raft/debug.go:5," in remark["summary"]

@@ -86,6 +86,7 @@ class Model:
         is_unsafe_in_learning: Whether the run that learns the names in messages breaks a safety rule.
         only_runs: Those of ``--last-failed``; empty if each test has all seeds.
         findings: The runs in which the latest command has reported one.
+        violations: How many of those it has confirmed.
         seeds: Those that were asked for last.
         stops: What has struck the latest command, and the options that a resume may have inherited.
         recorded: What was reported before the latest command.
@@ -101,6 +102,7 @@ class Model:
     is_unsafe_in_learning: bool = False
     only_runs: set[Run] = field(default_factory=set)
     findings: Sequence[Run] = ()
+    violations: int = 0
     seeds: Sequence[int]
     test_limit: int
     total_limit: int
@@ -116,7 +118,12 @@ class Model:
 
     @property
     def fails_on_finding(self) -> bool:
-        return bool(self.findings) and "--fail-on-warnings" in self.mode
+        return bool(self.violations) or (bool(self.findings) and "--fail-on-warnings" in self.mode)
+
+    @property
+    def lacks_confirmation(self) -> bool:
+        """Each finding here is a wrong value that repeats. Only a signal or a lost process can prevent that repeat."""
+        return len(self.findings) > self.violations and not self.stops & (SIGNALS | LOSSES)
 
     def has_seen_broken_rule(self, reported: Outcomes) -> bool:
         """Each run in which servers talk needs the names."""
@@ -219,11 +226,12 @@ class Model:
             Outcome.INCONCLUSIVE in reported.values()
             or lacks_tests
             or is_cut_short
+            or self.findings
             or self.is_excused_by_inference(reported)
         ):
             verdict = Exit.NO_VERDICT
         else:
-            verdict = Exit.PASSED
+            verdict = Exit.PASSED if Outcome.PASSED in reported.values() else Exit.NOTHING
         if self.stops & SIGNALS:  # after the last run, a signal only cuts the explanations short
             return {Exit.INTERRUPTED} if is_cut_short else {Exit.INTERRUPTED, verdict}
         return {verdict}

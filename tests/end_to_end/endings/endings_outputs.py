@@ -17,13 +17,16 @@ ON_SCREEN = {
     Exit.FAILED: "FAIL",
     Exit.INTERRUPTED: "INTERRUPTED",
     Exit.NO_VERDICT: "INCONCLUSIVE",
+    Exit.NOTHING: "NOTHING RUN",
 }
 IN_REPORTS = {
     Exit.PASSED: "passed",
     Exit.FAILED: "failed",
     Exit.INTERRUPTED: "interrupted",
     Exit.NO_VERDICT: "inconclusive",
+    Exit.NOTHING: "empty",
 }
+FINDING = "(?:safety violation|unconfirmed finding)"
 JUNIT_TAGS = {"failure": Outcome.FAILED, "error": Outcome.INCONCLUSIVE, "skipped": Outcome.NOT_RUN}
 JSON_VERDICTS = {
     "passed": Outcome.PASSED,
@@ -69,9 +72,7 @@ class Ending:
 
     @property
     def word(self) -> str:
-        return (
-            "NOTHING RUN" if self.code is Exit.PASSED and not self.counts["passed"] else ON_SCREEN[self.code]
-        )
+        return ON_SCREEN[self.code]
 
     @property
     def counts(self) -> dict[str, int]:
@@ -92,7 +93,8 @@ class Ending:
         if runs := shown["run"] + shown["runs"]:
             shown["passed"] = runs - shown["failed"] - shown["inconclusive"] - shown["not_applicable"]
         yield "the last line's verdict", word, self.word
-        yield "the last line's findings", shown["finding"] + shown["findings"], self.findings
+        findings = sum(map(int, re.findall(rf"(\d+) {FINDING}", numbers)))
+        yield "the last line's findings", findings, self.findings
         yield "the last line's counts", {name: shown[name] for name in self.counts}, self.counts
 
     def compare_json(self, report: dict[str, Any]) -> Iterator[Comparison]:
@@ -119,7 +121,7 @@ class Ending:
         cases = [case for case in suite.iter("testcase") if case.get("name", "").startswith("Test")]
         yield (
             "JUnit's findings",
-            len(re.findall("(?m)^ *finding: ", "".join(suite.itertext()))),
+            len(re.findall(f"(?m)^ *{FINDING}: ", "".join(suite.itertext()))),
             self.findings,
         )
         yield "JUnit's number of cases", len(cases), len(self.outcomes)
@@ -133,7 +135,7 @@ class Ending:
         yield "JUnit's properties", {name: shown.get(name) for name in right}, right
 
     def compare_annotations(self, stderr: str) -> Iterator[Comparison]:
-        yield "GitHub's findings", len(re.findall(r"(?m)^::\w+ [^:]*title=finding", stderr)), self.findings
+        yield "GitHub's findings", len(re.findall(rf"(?m)^::\w+ [^:]*title={FINDING}", stderr)), self.findings
         if self.code in (Exit.PASSED, Exit.FAILED):
             yield "whether GitHub shows an error", "::error " in stderr, self.code is Exit.FAILED
 
@@ -171,7 +173,7 @@ class Advice:
 def advice_on(screen: str) -> Iterator[Advice]:
     """A failure begins with a line such as ``CheckFailed: ...`` or ``2 ×  CheckFailed at ...``."""
     # A wrong step has no such line below the sentence of its finding.
-    screen = re.sub(r"(?m)^finding: (?=.* passed, but)", "WrongStep: ", screen)
+    screen = re.sub(rf"(?m)^{FINDING}: (?=.* passed, but)", "WrongStep: ", screen)
     _, *parts = re.split(r"^(?:\d+ ×  )?([A-Z][a-z]\w+)(?::| at | in )", screen, flags=re.MULTILINE)
     for kind, rows in zip(parts[::2], parts[1::2], strict=True):
         if repeat := re.search(r"^ +repeat +.*?raftkit ((?:test|gotest|chaos) .*)", rows, re.MULTILINE):

@@ -391,7 +391,9 @@ class User(RuleBasedStateMachine):
             return
         run.model.stops |= {stop} if stop else set()
         (suite,) = ElementTree.parse(junit).iter("testsuite")
-        run.model.findings = [(each["test"], each["seed"]) for each in self._json().get("findings", ())]
+        findings = self._json().get("findings", ())
+        run.model.findings = [(each["test"], each["seed"]) for each in findings]
+        run.model.violations = sum(each["confirmed"] for each in findings)
         run.ending = ending = self._legal_ending(run.model, done, suite)
         self.open[run.command.impl].add(run.model, ending.outcomes)
         self.search.tried.update(
@@ -429,6 +431,7 @@ class User(RuleBasedStateMachine):
         self._compare(done, [(f"the exit code for {code.name}", done.returncode, code)])
         false = [test for test, _ in model.findings if not model.may_find(test, outcomes)]
         self._compare(done, [("the false findings", false, [])])
+        self._compare(done, [("whether a finding is unconfirmed", model.lacks_confirmation, False)])
         return Ending(code, outcomes, len(model.findings))
 
     def _check_listing(self) -> None:

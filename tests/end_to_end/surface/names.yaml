@@ -100,6 +100,7 @@ tests: TestInitialElection2A TestReElection2A TestBasicAgree2B TestRPCBytes2B Te
 json: added_hint advice all also_seen among apart apart_only app_variables at_ns audit audit_difference basis blame
   blank_above broke bytes call called_ns caller calm candidate cause cause_is_proved chain chance change changes chaos
   checked checked_runs checks choices clerk clock code columns command commits condition confidence cost count counts
+  confirmed go_test_refusal skipped_at_violations
   crash crashes defects details disk drawn effect enforces_total_limit evidence exception excerpt excused_parts expected
   explanation extra_data failed failure fewest_rules fields file files findings findings_in_failed_runs first fixed
   folder folders function go group groups harsh has_run headline hidden_log_level hints id if_undecided in_full in_part
