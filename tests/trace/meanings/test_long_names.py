@@ -62,6 +62,19 @@ def test_the_translator_knows_whether_it_has_renamed_a_term(key, is_renamed):
 
 
 @pytest.mark.parametrize(
+    ("args", "own_numbers"),
+    [
+        ({"CurrTerm": 1, "LastEntryIndex": 1}, {"CurrTerm": 5, "LastEntryIndex": 7}),
+        pytest.param({"CurrTerm": 1, "LastLog": {"Index": 1}}, None, id="inside-a-record"),
+    ],
+)
+def test_the_numbers_for_a_clone_are_translated_back(args, own_numbers):
+    names = NameTranslator()
+    names.request("RequestVote", args)
+    assert names.own_vote_numbers({"term": 5, "last_log_index": 7}) == own_numbers
+
+
+@pytest.mark.parametrize(
     ("method", "kind"),
     [
         ("Raft.AppendEntriesHandler", MessageKind.APPEND_ENTRIES),
