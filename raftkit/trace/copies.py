@@ -172,7 +172,13 @@ class CopyTrial:
     @property
     def _candidate_key(self) -> Any:
         args = self.first_ballot.args
-        return key_of(args, "candidate_id") or key_of(args, "id")
+        if key := key_of(args, "candidate_id") or key_of(args, "id"):
+            return key
+        # The paper's request has four fields. So beside the other three, even a ``LeaderId`` names the candidate.
+        known = [key_of(args, name) for name in ("term", "last_log_index", "last_log_term")]
+        others = [key for key in args if key not in known]
+        is_candidate = all(known) and len(others) == 1 and args[others[0]] == self.first_ballot.source
+        return others[0] if is_candidate else None
 
     def _name(self, server: int) -> int:
         """Return a server's number in requests. One that has never stood is taken to count as the first candidate."""

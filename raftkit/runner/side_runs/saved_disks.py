@@ -84,8 +84,12 @@ def _replies(run: SimulatedRun, server: int, disk: Disk, requests: Sequence[Numb
 
     def begin() -> None:
         copy.start(server, disk)
+        network = copy.cluster.network
         for count, numbers in enumerate(requests, 1):
-            copy.cluster.network.hand_in(sender, server, *ballot, numbers)
+            own_numbers = network.names.own_vote_numbers(numbers)
+            if own_numbers is None:
+                break
+            network.hand_in(sender, server, *ballot, own_numbers)
             copy.wait(partial(has_answered, count), look_ns=QUICK_LOOK_NS)
             if not has_answered(count):
                 break

@@ -153,7 +153,7 @@ def explained_in_raft(
         servers=found.servers,
         term=found.term,
         index=found.index,
-        learned=written.learned if written.objection else (),
+        learned=written.names.learned_meanings if written.objection else (),
     )
     return replace(result, failure=failure)
 
@@ -178,7 +178,7 @@ def explained_rule(
         blame=Blame(Layer.RAFT, Basis.RULE, "a rule of Raft is broken", is_final=True)
         if has_service
         else None,
-        learned=written.learned,
+        learned=written.names.learned_meanings,
     )
     if written.is_blind_at(objection.line):
         return _without_cause(

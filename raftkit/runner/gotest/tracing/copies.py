@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from raftkit.cluster.network import NameTranslator
 from raftkit.model import MS
 from raftkit.runner.gotest.notes import SHARED_FILE
 from raftkit.runner.gotest.process import ProcessResult
@@ -35,24 +36,27 @@ class TappedCopies:
 
     Attributes:
         incarnations: The server and its incarnation, by the number of the call of Make.
+        names: The translator that has made the events. Callers use its names, and the clone has the lab's own.
     """
 
     events: Sequence[Event]
     incarnations: Mapping[int, tuple[int, int]]
     rerun: Rerun
+    names: NameTranslator
 
     def ask(self, server: int, line: int, method: str, requests: Sequence[Numbers]) -> list[Any]:
         """Return the replies of a copy that starts from the disk which a server had at a line of the trace."""
-        handler = method.rpartition(".")[2]
-        if not all(name.isidentifier() for name in (handler, *requests[0])):
+        handler = self.names.vote_method
+        own_requests = [*filter(None, map(self.names.own_vote_numbers, requests))]
+        if not own_requests or not all(name.isidentifier() for name in (handler, *own_requests[0])):
             return []
         disk = self._disk_at(server, line)
         if disk is None or len(disk.state) + len(disk.snapshot) > LARGEST_DISK:
             return []
-        written = (",".join(f"{name}={value}" for name, value in numbers.items()) for numbers in requests)
+        written = (",".join(f"{name}={value}" for name, value in numbers.items()) for numbers in own_requests)
         order = f"copy:{server}:{disk.state.hex()}:{disk.snapshot.hex()}:{handler}:{';'.join(written)}"
         run = self.rerun(recorded_servers=order, stop_ns=COPY_NS, harsh=None)
-        return [tap.reply for tap in run if type(tap) is taps.CopyReplied]
+        return [self.names.reply(handler, tap.reply, method) for tap in run if type(tap) is taps.CopyReplied]
 
     def _disk_at(self, server: int, line: int) -> taps.SavedDisk | None:
         incarnation, saves, last = self._last_save(server, line)
