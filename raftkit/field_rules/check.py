@@ -5,7 +5,9 @@ its saved state in a thread. A match index may begin at the commit index, or at 
 flag or an object, and a vote may be any name of its candidate.
 
 A ``matchIndex`` is judged only if a commit reads it, and a ``votedFor`` only if a condition does. A saved snapshot is
-known to be new only if its size has changed. A step on a log, a save or a leader needs one of the ``witnesses/``.
+known to be new only if its size has changed. A step on a log, a save or a leader needs evidence from ``witnesses/``.
+
+A step with a ``witness`` is a confirmed violation of safety, and fails the command. Any other is unconfirmed.
 """
 
 from collections.abc import Sequence
@@ -48,7 +50,7 @@ class FieldCheck:
     """What the fields of one run show.
 
     Attributes:
-        steps: The first wrong step of each kind, the earliest first.
+        steps: At most one wrong step of each kind. Confirmed ones come first, and then the earliest.
         left_out: Why some rules could not judge the run, as a clause; mostly empty.
         rules: The names of those that have judged it.
         has_skipped: Whether a rule that applies to this run has not judged all of it.
@@ -64,12 +66,18 @@ def check_fields(recording: Recording, events: Sequence[Event], copies: Copies |
     """Check a run, also one below a service. The recording needs no statements."""
     history = History(recording, RunHistory(events))
     judge = _Judge(history, copies)
-    firsts = [(wrong, rule) for rule in CHECKED_RULES if (wrong := judge.first_proved(rule))]
-    # The first wrong step of the run counts, and those of other kinds that cannot follow from it.
+    found = [(wrong, rule) for rule in CHECKED_RULES for wrong in judge.first_steps(rule)]
+    found.sort(key=lambda pair: pair[0].at.position)
+    # The first wrong step of the run counts, and those that cannot follow from it. The first confirmed one counts even
+    # if it may, because the exit code depends on it.
+    first_confirmed = next((wrong for wrong, _ in found if wrong.witness), None)
+    counted: list[WrongStep] = []
+    for wrong, rule in found:
+        if not counted or rule.certainty is Certainty.BY_ITSELF or wrong is first_confirmed:
+            counted.append(wrong)
     by_kind: dict[str, WrongStep] = {}
-    for wrong, rule in sorted(firsts, key=lambda first: first[0].at.position):
-        if not by_kind or rule.certainty is Certainty.BY_ITSELF:
-            by_kind.setdefault(wrong.name, wrong)
+    for wrong in sorted(counted, key=lambda wrong: not wrong.witness):
+        by_kind.setdefault(wrong.name, wrong)
     obstacles = set(judge.obstacles.values())
     return FieldCheck(
         steps=tuple(by_kind.values()),
@@ -92,28 +100,29 @@ class _Judge:
         self._witnesses = Witnesses(history, copies)
         self.obstacles: dict[FieldRule, _Obstacle] = {}
 
-    def first_proved(self, rule: FieldRule) -> WrongStep | None:
-        """Return the first step that is wrong under every reading which the run allows."""
+    def first_steps(self, rule: FieldRule) -> list[WrongStep]:
+        """Return the first step that is wrong under every reading which the run allows, and the first confirmed one."""
         if obstacle := rule.obstacle(self._history):
             self.obstacles[rule] = obstacle
-            return None
+            return []
         if doubted := [variable for variable in rule.needs if variable in self._doubts]:
             self.obstacles[rule] = doubted[0]  # the steps before the doubt still count
+        unconfirmed: list[WrongStep] = []
         undecided: list[_Obstacle] = []
         for wrong in _suspects(self._history, rule):
             if not wrong.is_borne_out(self._doubts):
                 undecided += [variable for variable in wrong.rests_on if variable in self._doubts]
             elif convention := unconfirmed_convention(self._history, wrong):
                 undecided.append(convention)
-            elif not is_suspicion(wrong):
-                return wrong
-            elif witness := self._witnesses.testimony(wrong):
-                return replace(wrong, witness=witness)
+            elif witness := self._witnesses.proof_of_violation(wrong):
+                return [*unconfirmed[:1], replace(wrong, witness=witness)]
+            elif not is_suspicion(wrong) or self._witnesses.testimony(wrong):
+                unconfirmed.append(wrong)
             elif not self._witnesses.has_cleared(wrong):
                 undecided.append(wrong.breach)
-        if undecided:
+        if undecided and not unconfirmed:
             self.obstacles.setdefault(rule, undecided[0])
-        return None
+        return unconfirmed[:1]
 
 
 def find_reported_step(history: History, failure: Failure) -> WrongStep | None:

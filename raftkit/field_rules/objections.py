@@ -12,6 +12,8 @@ _ELECTION = (Convention.FIRST_LEADER_IS_ELECTED, Convention.DENIAL_IS_NO_VOTE)
 RESTS_ON: dict[Breach, tuple[Convention, ...]] = {
     Breach.ELECTED_WITHOUT_MAJORITY: _ELECTION,
     Breach.STAYED_LEADER: _ELECTION,
+    Breach.ACTED_AS_LEADER: _ELECTION,
+    Breach.WRONG_ENTRY: _ELECTION,
     Breach.VOTED_TWICE: _VOTE,
     Breach.VOTE_CLEARED: _VOTE,
     Breach.VOTE_NOT_NOTED: _VOTE,

@@ -130,7 +130,8 @@ class WrongStep:
         lost: The variable that the server's next restart has lost because of it.
         rests_on: The variables whose reading it relies on. Its rule adds those that it always needs.
         led_term: The term that the server has led without the right to.
-        witness: What has confirmed it, once a check has asked.
+        witness: In a passing run, the evidence beyond the fields that it breaks a rule of safety. In a failed run,
+            any evidence that supports it. Empty until a check has asked.
     """
 
     breach: Breach

@@ -48,6 +48,7 @@ def test_each_mistake_is_a_finding_with_its_function(tmp_path):
         run, watched = run_with_fields(lab, test), run_with_fields(lab, test, fields_only=False)
         assert run.result.verdict is Verdict.PASSED
         for step in run.check().steps:
+            assert not (step.name == "saved_before_cut" and step.witness), "a torn save breaks no promise"
             found = replace(run.result, failure=failure_of_step(step))
             shown[step.name] = explain(found, watched.events, watched.recording)[0].failure.code.function
     assert shown == {

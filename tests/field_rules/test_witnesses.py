@@ -1,5 +1,6 @@
 """A suspicion about a log, a save or a leader is a finding only with a witness, and a missed save fails only so."""
 
+import shutil
 from collections import namedtuple
 from dataclasses import dataclass
 from types import SimpleNamespace
@@ -7,7 +8,7 @@ from types import SimpleNamespace
 import msgspec
 import pytest
 from field_runs import raft_of, run_with_fields
-from packages import needs_go
+from packages import needs_go, results
 
 from raftkit.field_rules.check import check_fields
 from raftkit.field_rules.recording.history import History
@@ -24,6 +25,7 @@ from raftkit.trace.run_history import RunHistory
 from raftkit.worlds.inline._requests import _with_numbers
 
 SOUND = impls_dir() / "sound"
+ACCEPTS_ENTRIES_AFTER_A_MISMATCH = {"!= args.prev_log_term:": "!= args.prev_log_term and not entries:"}
 slow = pytest.mark.slow
 
 
@@ -34,7 +36,7 @@ slow = pytest.mark.slow
         ("does_not_save_its_vote", "TestMinorityStorm", "the clone votes for S"),
         ("forgets_its_log", "TestPersist12C", "votes for a candidate that lacks index"),
         ("keeps_a_tail", "TestRejoin2B", "votes for a candidate that lacks index"),
-        ("checks_no_term_at_prev", "TestRejoin2B", "'s messages: at t="),
+        (ACCEPTS_ENTRIES_AFTER_A_MISMATCH, "TestLateMessagesStorm", "'s messages: at t="),
         ("counts_old_votes", "TestOldVotesChaos", "the replies had granted it"),
     ],
 )
@@ -218,3 +220,121 @@ def test_a_cut_in_another_thread_with_an_unknown_start_is_no_deletion(tmp_path):
     }
     run = run_with_fields(raft_of(edits, tmp_path), "TestSnapshotOfOldTermChaos", oracles=OracleSet.LAB)
     assert [step.text for step in logs.wrong_entries(run.history())] == []
+
+
+# -- a witness is evidence that no safe Raft can give, and no other finding hides it --
+
+FOLLOWS = "self.role = FOLLOWER  # a candidate"
+VOTES = "self.voted_for = args.candidate_id"
+CLEARS_VOTE = {FOLLOWS: f"self.voted_for = None\n        {FOLLOWS}"}
+SAVES_CLEARED_VOTE = {FOLLOWS: f"self.voted_for = None; self._save()\n        {FOLLOWS}"}
+GUARD_IN_A_GLOBAL = {
+    "class Raft:\n": "VOTED_IN = [0]\nclass Raft:\n",
+    "        self._restore()\n": "        self._restore(); VOTED_IN[0] = self.current_term\n",
+    "self.voted_for in (None, args.candidate_id)": "(self.voted_for == args.candidate_id or VOTED_IN[0] < args.term)",
+    VOTES: f"{VOTES}; VOTED_IN[0] = args.term",
+    "self.voted_for = self._me": "self.voted_for = self._me; VOTED_IN[0] = self.current_term",
+}
+LOWERS_TERM_ONCE = {
+    "self.current_term += 1": "self.current_term += 1\n        if self.current_term == 1:\n"
+    "            self.current_term = 2; self._save(); self.current_term = 1",
+}
+DELETES_AT_HEARTBEAT = {
+    "self._store(prev, entries)": "self._store(prev, entries)\n            if prev == 2 and not entries "
+    "and self.log.last_index == 2:\n                self.log.truncate(2); self._save()",
+}
+
+
+def findings(edits, folder, test="TestBasicAgree2B"):
+    """Return the kind of each finding, and whether it is confirmed."""
+    run = run_with_fields(raft_of(edits, folder), test, oracles=OracleSet.LAB)
+    return [(step.name, bool(step.witness)) for step in run.check().steps]
+
+
+@pytest.mark.parametrize("name", ["candidate_id", "who", "leader_id"])
+def test_a_clone_votes_again_whatever_the_field_for_the_candidate_is_called(name, tmp_path):
+    edits = SAVES_CLEARED_VOTE | {"candidate_id": name}
+    assert findings(edits, tmp_path) == [("vote_cleared", True)]
+
+
+def test_a_vote_with_a_guard_that_no_field_shows_stays_unconfirmed(tmp_path):
+    edits = CLEARS_VOTE | GUARD_IN_A_GLOBAL
+    assert findings(edits, tmp_path, "TestInitialElection2A") == [("vote_cleared", False)]
+
+
+def test_an_unconfirmed_step_does_not_hide_a_later_one_of_its_kind(tmp_path):
+    """Only from term 2 on does a save have the cleared vote."""
+    edits = {FOLLOWS: f"self.voted_for = None\n        if term > 1: self._save()\n        {FOLLOWS}"}
+    assert findings(edits, tmp_path, "TestReElection2A") == [("vote_cleared", True)]
+
+
+def test_an_unconfirmed_step_does_not_hide_a_later_one_of_another_kind(tmp_path):
+    edits = LOWERS_TERM_ONCE | DELETES_AT_HEARTBEAT
+    assert findings(edits, tmp_path) == [("entry_deleted", True), ("term_went_back", False)]
+
+
+@pytest.mark.parametrize("has_clones", [True, False])
+def test_only_a_clone_confirms_an_unsaved_vote(has_clones, tmp_path):
+    """The server may abstain after a restart."""
+    edits = {
+        f"{VOTES}\n                self._save()": VOTES,
+        "self._observe_term(args.term)\n": """is_new = args.term > self.current_term
+            self._observe_term(args.term)
+            if is_new and args.term == 1:
+                return RequestVoteReply(self.current_term, False)
+""",
+        "        reply = self._peers[peer].call(method, args)\n": """        reply = self._peers[peer].call(method, args)
+        if method == "request_vote":
+            reply = self._peers[peer].call(method, args)
+""",
+    }
+    run = run_with_fields(raft_of(edits, tmp_path), "TestInitialElection2A", oracles=OracleSet.LAB)
+    (step,) = check_fields(run.recording, run.events, run.copies if has_clones else None).steps
+    assert (step.name, bool(step.witness)) == ("not_saved", has_clones)
+
+
+@slow
+@pytest.mark.nightly
+@pytest.mark.parametrize(("seed", "is_confirmed"), [(1, True), (2, False)], ids=["two grants", "own vote"])
+def test_messages_confirm_two_votes_that_both_count(seed, is_confirmed, tmp_path):
+    """A candidate that has lost has not used its own vote."""
+    raft = raft_of("votes_twice", tmp_path)
+    (step,) = run_with_fields(raft, "TestLateMessagesStorm", seed, oracles=OracleSet.LAB).check().steps
+    assert (step.name, bool(step.witness)) == ("voted_twice", is_confirmed)
+
+
+@slow
+@pytest.mark.nightly
+def test_messages_confirm_a_vote_for_an_outdated_log(tmp_path):
+    edits = {"is_granted = is_free and is_complete": "is_granted = is_free"}
+    assert findings(edits, tmp_path, "TestFailAgree2B") == [("voted_for_outdated_log", True)]
+
+
+@slow
+@pytest.mark.nightly
+def test_an_accepted_heartbeat_confirms_nothing(tmp_path):
+    found = findings("checks_no_term_at_prev", tmp_path, "TestRejoin2B")
+    assert found == [("accepted_on_another_log", False)]
+
+
+@slow
+@pytest.mark.nightly
+@needs_go
+def test_a_clone_of_a_go_server_is_asked_in_its_own_names(tmp_path):
+    package = shutil.copytree(impls_dir() / "go" / "2022", tmp_path / "lab") / "src" / "raft"
+    edits = {
+        "CandidateId": "Who",
+        "VoteGranted": "Yes",
+        "rf.role = leader": "rf.role = leader\nrf.votedFor = -1\nrf.persist()",
+    }
+    source = (package / "election.go").read_text()
+    for old, new in edits.items():
+        assert old in source
+        source = source.replace(old, new)
+    (package / "election.go").write_text(source)
+
+    (step,) = run_with_fields(package, "TestInitialElection2A").check().steps
+    assert (step.name, bool(step.witness)) == ("vote_cleared", True)
+    checked = results(package, "TestInitialElection2A", "--oracles", "all", "--seed", "1", "-j", "1")
+    failure = checked["TestInitialElection2A"]["failure"]
+    assert (failure["variant"], bool(failure["witness"])) == ("vote_cleared", True)

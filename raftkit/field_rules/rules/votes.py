@@ -7,7 +7,7 @@ from typing import NamedTuple
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.harm import Harm
 from raftkit.field_rules.recording.history import VOTE, History, Reply
-from raftkit.field_rules.recording.life import END, TraceMark, Write
+from raftkit.field_rules.recording.life import END, Place, TraceMark, Write
 from raftkit.field_rules.recording.log import Log
 from raftkit.field_rules.recording.variables import CANDIDATE, FOLLOWER, LEADER, OTHER_ROLE, Field
 from raftkit.field_rules.rule import Certainty, RunSort, rule
@@ -219,7 +219,7 @@ def _undoing_write(history: History, vote: CastVote, writes: list[Write]) -> Wri
         if vote_of(write.old) == vote.candidate and (write.state.term or 0) >= vote.term
     )
     undoing = next(replacing, None)
-    if undoing is None or _term_meant(undoing) != vote.term:
+    if undoing is None or term_meant(undoing) != vote.term:
         return None
     if undoing.position > vote.place.position:
         return undoing
@@ -231,8 +231,8 @@ def _undoing_write(history: History, vote: CastVote, writes: list[Write]) -> Wri
     return undoing if was_set and _is_never_noted(vote) else None
 
 
-def _term_meant(write: Write) -> int | None:
-    """Return the term that a write belongs to. A handler may clear the vote before it adopts the request's term."""
-    got = write.message_at_hand()
+def term_meant(place: Place) -> int | None:
+    """Return the term that a step belongs to. A handler may clear the vote before it adopts the request's term."""
+    got = place.message_at_hand()
     request = got.delivered if got else None
-    return max(write.state.term or 0, request.term) if request else write.state.term
+    return max(place.state.term or 0, request.term) if request else place.state.term

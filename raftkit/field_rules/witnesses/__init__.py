@@ -22,10 +22,12 @@ Every addition must keep these invariants:
 4. A witness only confirms. It returns a sentence for the report, and never makes a suspicion or changes the trace.
 5. ``is_suspicion`` alone says which steps need a witness. A new ``Breach`` about logs, saves or leaders must join
    one of the sets below, or it is reported without evidence.
+6. ``proof_of_violation`` fails a command whose runs have all passed. So it accepts only evidence that no safe Raft can
+   give. Weaker evidence, such as a needless refusal, makes a suspicion an unconfirmed finding.
 
-An unconfirmed suspicion counts as a skipped check in a passing run (``field_rules/check.py``), and is at most a hint in
-a failed one (``explain/instrumented/proof.py``). Other rules on votes, terms and commits need no witness. Neither does
-an oracle, which reads only the trace, unless it misses a save: see ``raftkit/runner/judging/missed_saves.py``.
+A suspicion without any evidence counts as a skipped check in a passing run (``field_rules/check.py``), and is at most a
+hint in a failed one (``explain/instrumented/proof.py``). Other rules on votes, terms and commits are reported without a
+witness. So is an oracle, which reads only the trace, unless it misses a save: see ``runner/judging/missed_saves.py``.
 """
 
 from functools import cached_property
@@ -33,11 +35,13 @@ from functools import cached_property
 from raftkit.field_rules.breaches import Breach
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.rules.requests import COMMIT, TERM
+from raftkit.field_rules.rules.votes import term_meant
 from raftkit.field_rules.witnesses.by_copy import CopyWitness
 from raftkit.field_rules.witnesses.by_harm import second_leader
-from raftkit.field_rules.witnesses.by_messages import MessageWitness, first_claims, too_few_votes
+from raftkit.field_rules.witnesses.by_messages import MessageWitness, first_claims, too_few_votes, two_votes
 from raftkit.field_rules.witnesses.vote_guards import may_have_vote_guard
 from raftkit.field_rules.wrong_step import WrongStep
+from raftkit.model import paper_rules as paper
 from raftkit.trace.copies import Copies
 
 _OF_LEADERS = frozenset({Breach.STAYED_LEADER, Breach.ACTED_AS_LEADER, Breach.ELECTED_WITHOUT_MAJORITY})
@@ -80,16 +84,30 @@ class Witnesses:
             history.trace, copies, empty_index=-1 if history.layout.begins_at_zero else 0
         )
 
-    def testimony(self, wrong: WrongStep) -> str:
-        """Return in one sentence what confirms a suspicion; empty if nothing does."""
+    def proof_of_violation(self, wrong: WrongStep) -> str:
+        """Return in one sentence what shows that any step has broken a rule of safety; empty if nothing does."""
+        if wrong.breach.rule is paper.ONE_VOTE:
+            term = term_meant(wrong.step.place)
+            if term and (second_vote := two_votes(self._trace, wrong.at.server, term)):
+                return second_vote
+        if wrong.breach is Breach.VOTED_FOR_OUTDATED_LOG:
+            return self._messages.of_log(wrong, only_unsafe=True)
+        # A torn save takes back no promise. The suite ``saves`` shows whether a crash there does harm.
+        if not is_suspicion(wrong) or wrong.breach is Breach.SAVED_BEFORE_CUT:
+            return ""
+        return self.testimony(wrong, only_unsafe=True)
+
+    def testimony(self, wrong: WrongStep, *, only_unsafe: bool = False) -> str:
+        """Return in one sentence what supports a suspicion; empty if nothing does."""
         if wrong.trial is not None:
-            return self._copy.of_save(wrong, wrong.trial)
+            return self._copy.of_save(wrong, wrong.trial, only_unsafe=only_unsafe)
         if wrong.breach is Breach.VOTE_CLEARED:
-            return self._of_unsaved_clearing
+            # The guard may be where no recording sees it, as in a closure.
+            return "" if only_unsafe else self._of_unsaved_clearing
         of_leader = self._of_leader(wrong)
         if of_leader or wrong.breach in _OF_LEADERS:
             return of_leader
-        return self._messages.of_log(wrong) or self._copy.of_log(wrong)
+        return self._messages.of_log(wrong, only_unsafe=only_unsafe) or self._copy.of_log(wrong)
 
     def has_cleared(self, wrong: WrongStep) -> bool:
         """Whether a clone has shown that a suspected step loses nothing."""

@@ -47,7 +47,7 @@ class CopyWitness:
             self._said[promise, line] = self._trial.testimony(promise, line)
         return self._said.get((promise, line), SILENCE)
 
-    def of_save(self, wrong: WrongStep, trial: SaveTrial) -> str:
+    def of_save(self, wrong: WrongStep, trial: SaveTrial, *, only_unsafe: bool = False) -> str:
         """Say how a disk lacks what was promised. A copy that keeps a promise clears all steps of the same code."""
         promise = trial.promise
         if self.has_cleared(wrong, trial):
@@ -56,6 +56,8 @@ class CopyWitness:
         if testimony.is_kept:
             self._cleared.add(_code_of(wrong, promise))
         elif testimony.is_kept is None and promise.is_plainly_unsaved:
+            if only_unsafe and promise.kind is PromiseKind.VOTE:
+                return ""  # a server that abstains after a restart need not save its vote
             return f"S{promise.server} persisted nothing between receiving this change and sending its own message"
         return testimony.text
 

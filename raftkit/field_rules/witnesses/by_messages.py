@@ -5,7 +5,7 @@ from functools import cached_property
 
 from raftkit.field_rules.recording.life import TraceMark
 from raftkit.field_rules.witnesses.contradictions import Contradiction, find_contradiction
-from raftkit.field_rules.wrong_step import WrongStep
+from raftkit.field_rules.wrong_step import WrongStep, servers_text
 from raftkit.model import seconds
 from raftkit.support.text import pluralize
 from raftkit.trace import Event, Started, StateRead
@@ -50,6 +50,25 @@ def too_few_votes(trace: RunHistory, server: int, term: int) -> str:
     )
 
 
+def two_votes(trace: RunHistory, voter: int, term: int) -> str:
+    """Say that a server has given two candidates a vote that they could count in one term; empty if it has not."""
+    if not any(call.leadership for call in trace.calls):
+        return ""  # if the leaders' requests cannot be read, any candidate may have won already
+    leaders = first_claims(trace, term)
+    # A candidate's vote for itself counts only if it wins.
+    candidates = {voter} & leaders.keys()
+    for handling in trace.handled_by(voter):
+        call = handling.call
+        is_vote = call.is_ballot and call.term == term and handling.is_accepted and not handling.is_outdated
+        claim = leaders.get(call.source)
+        # Many Rafts grant the late request of an elected leader. That elects nobody.
+        if is_vote and not (claim and trace.is_before(claim, handling.last_event)):
+            candidates.add(call.source)
+    if len(candidates) < 2:
+        return ""
+    return f"seen in S{voter}'s messages: it voted for {servers_text(candidates)} in term {term}"
+
+
 def _reads_all_votes(trace: RunHistory, server: int, claim: Event) -> bool:
     """Whether votes travel in replies that can be read, and no other message can have brought the server one."""
     has_read_a_vote = any(call.is_vote_request and call.is_accepted is not None for call in trace.calls)
@@ -80,10 +99,10 @@ class MessageWitness:
             if contradiction := find_contradiction(self._trace, event, log):
                 yield contradiction
 
-    def of_log(self, wrong: WrongStep) -> str:
+    def of_log(self, wrong: WrongStep, *, only_unsafe: bool = False) -> str:
         """Say how the server contradicts itself about the entries of a step, from that step on; or nothing."""
         for contradiction in self._contradictions.get(wrong.at.server, ()):
-            if self._is_about(contradiction, wrong):
+            if self._is_about(contradiction, wrong) and not (only_unsafe and contradiction.may_be_safe):
                 return _sentence(contradiction, wrong.at.who)
         return self._of_misplaced_command(wrong)
 

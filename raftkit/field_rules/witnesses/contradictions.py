@@ -5,7 +5,7 @@ their server. If that cannot be true of the known log, either the step is wrong,
 """
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from raftkit.field_rules.texts import field_text, log_text
@@ -43,6 +43,7 @@ class Contradiction:
         indexes: The indexes at which the step can lead to a wrong entry, so that it can explain a failure there.
         advice: What to do if the log was as the server had shown it, so that the step itself is wrong.
         wrong_field: As in ``Cause``.
+        may_be_safe: Whether a safe Raft can take the step, too.
     """
 
     name: str
@@ -52,6 +53,7 @@ class Contradiction:
     indexes: range
     advice: str = ""
     wrong_field: str = ""
+    may_be_safe: bool = False
 
 
 class _TermClaim(NamedTuple):
@@ -95,7 +97,8 @@ def _in_command(event: Started | Applied, log: KnownLog) -> Contradiction | None
         return Contradiction("entry_lost", event, text, entry, _from(event.index))
     if type(event) is Applied and entry.command not in (None, event.command):
         text = f"it applied {command} at index {event.index}, and not {short_repr(entry.command)}"
-        return Contradiction("other_entry_applied", event, text, entry, _only(event.index))
+        # A Raft may wrap or encode the commands in its messages.
+        return Contradiction("other_entry_applied", event, text, entry, _only(event.index), may_be_safe=True)
     return None
 
 
@@ -133,7 +136,9 @@ def _in_sent_terms(history: RunHistory, call: Call, log: KnownLog) -> Contradict
         is_refused_for_log = call.is_accepted is False and call.reply_term == call.term
         if index == 0 and term > 0 and is_refused_for_log and not history.has_own_indexes:
             text += ", which has no entry"
-            return Contradiction("wrong_request", call.request, text, None, _ALL_INDEXES, advice, field)
+            return Contradiction(
+                "wrong_request", call.request, text, None, _ALL_INDEXES, advice, field, may_be_safe=True
+            )
         entry = log.entry(index)
         if entry and entry.term != term:
             advice = _unless_only_acknowledged(entry, advice)
@@ -194,9 +199,11 @@ def _in_append_reply(handling: Handling, log: KnownLog) -> Contradiction | None:
         return None  # the reply is about the term, and not about the log
     if prev_index < log.snapshot_index:
         return None  # the entry may be in a snapshot. Sound Rafts differ in what they answer then
-    if handling.is_accepted:
-        return _accepted_mismatch(handling, log, prev_index, prev_term)
-    return _refused_match(handling, log, prev_index, prev_term)
+    find = _accepted_mismatch if handling.is_accepted else _refused_match
+    contradiction = find(handling, log, prev_index, prev_term)
+    # A refusal only costs time. And some designs accept every heartbeat, and draw no conclusion from that.
+    has_acknowledged_entries = handling.acknowledged_index > max(prev_index, 0)
+    return contradiction and replace(contradiction, may_be_safe=not has_acknowledged_entries)
 
 
 def _accepted_mismatch(

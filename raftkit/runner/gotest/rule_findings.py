@@ -11,7 +11,7 @@ class RuleCheck:
     """What the trace of a run shows.
 
     Attributes:
-        wrong_steps: The first of each kind that the fields show, the earliest first. They have no line yet.
+        wrong_steps: One of each kind that the fields show, the confirmed ones first. They have no line yet.
         rules: How many rules on fields have judged it.
         events: How many events were read.
         has_messages: Whether the oracles could read its messages.

@@ -16,7 +16,7 @@ from raftkit.runner.gotest.rule_checker import RuleChecker
 from raftkit.runner.gotest.rule_findings import RuleCheck
 from raftkit.runner.gotest.single_run import GoTestRun
 from raftkit.runner.gotest.verdict import Ending
-from raftkit.runner.purpose import ForVariation, ForVerdict
+from raftkit.runner.purpose import ForFinding, ForVariation, ForVerdict
 
 LATE = Ending(Verdict.FAILED, Failure(kind="TestFailed", summary="one(1) failed to reach agreement"))
 RACE = Ending(Verdict.FAILED, Failure(kind="DataRace", summary="two writes"))
@@ -152,6 +152,16 @@ def test_a_hunt_without_taps_makes_only_the_slow_run():
 def test_which_wrong_step_fails_a_run(sought, how, found):
     run, _ = decide(RunMode(checks_rules=True, sought_step=sought), {}, {"taps": STEPS}, **how)
     assert (run.failure and run.failure.variant) == found
+
+
+@pytest.mark.parametrize(("witness", "shown"), [("a clone votes again", "whole"), ("", "early")])
+def test_a_finding_keeps_evidence_that_comes_long_after_its_step(witness, shown, monkeypatch):
+    early = Failure(kind=WRONG_STEP, summary="early", variant="first")
+    whole = Failure(kind=WRONG_STEP, summary="whole", variant="first", witness=witness)
+    monkeypatch.setattr(RuleChecker, "find_step_at", lambda *_: early)
+    mode = RunMode(checks_rules=True, sought_step="first")
+    run, _ = decide(mode, {}, {"taps": {"wrong_steps": (whole,)}}, purpose=ForFinding(SECOND, bool(witness)))
+    assert run.failure.summary == shown
 
 
 RAFT, SERVICE = (

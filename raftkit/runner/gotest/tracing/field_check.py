@@ -21,7 +21,7 @@ def find_wrong_steps(
     events: Sequence[Event],
     recording_until: Callable[[int], Recording | None],
 ) -> RuleCheck:
-    """Return the first wrong step of each kind, and how much the rules have checked."""
+    """Return one wrong step of each kind, and how much the rules have checked."""
     recording, seen = recording_until(written.checked_lines), _checked_events(written, events)
     if recording is None:
         if written.checked_lines < written.lines - 1:

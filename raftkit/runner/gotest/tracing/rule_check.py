@@ -103,7 +103,8 @@ def _with_fields(
         checks.append(check)
     steps = [step for check in checks for step in check.wrong_steps]
     firsts: dict[str, Failure] = {}
-    for step in sorted(steps, key=lambda each: each.any_evidence.rule_broken_ns or 0):
+    # As within a group, an unconfirmed step must not hide a later, confirmed one.
+    for step in sorted(steps, key=lambda each: (not each.witness, each.any_evidence.rule_broken_ns or 0)):
         firsts.setdefault(step.variant, step)
     return worst_of(judged), RuleCheck(
         wrong_steps=tuple(firsts.values()),
