@@ -88,7 +88,9 @@ def test_a_raft_that_breaks_a_sentence_is_named(name, tmp_path, monkeypatch):
     seed = 2 if name in ("new_entries", "leader_appends") else 1  # with seed 1, another check comes first
     run = run_with_fields(raft_of(source, tmp_path), test, seed)
     if expected.islower():
-        assert run.mistakes() == [expected]
+        # In two runs, the unconfirmed mistake leads to a confirmed one, which comes first.
+        confirmed = {"growing_term": ["voted_twice"], "old_leader": ["entry_deleted"]}.get(name, [])
+        assert run.mistakes() == [*confirmed, expected]
         assert run.result.failure or test in REACHING_TESTS
         # Two rules can find the same kind of wrong step, so those of the row must also do so alone.
         own_rules = [rule for rule in CHECKED_RULES if rule.name in SENTENCES[name].rules.split()]
