@@ -23,7 +23,7 @@ from raftkit.field_rules.rule import Certainty, FieldRule, RunSort
 from raftkit.field_rules.rules import FIELD_RULES
 from raftkit.field_rules.witnesses import Witnesses, is_suspicion
 from raftkit.field_rules.wrong_step import WrongStep
-from raftkit.model import Failure
+from raftkit.model import STATE_INVARIANTS, Failure, Suspicion
 from raftkit.support.text import listed
 from raftkit.trace import Event
 from raftkit.trace.conventions import Convention
@@ -54,12 +54,14 @@ class FieldCheck:
         left_out: Why some rules could not judge the run, as a clause; mostly empty.
         rules: The names of those that have judged it.
         has_skipped: Whether a rule that applies to this run has not judged all of it.
+        suspicions: One for each reason why an apparent violation was not reported.
     """
 
     steps: tuple[WrongStep, ...]
     left_out: str
     rules: tuple[str, ...]
     has_skipped: bool
+    suspicions: frozenset[Suspicion]
 
 
 def check_fields(recording: Recording, events: Sequence[Event], copies: Copies | None = None) -> FieldCheck:
@@ -84,6 +86,7 @@ def check_fields(recording: Recording, events: Sequence[Event], copies: Copies |
         left_out=_left_out_text(obstacles),
         rules=tuple(rule.name for rule in CHECKED_RULES if rule not in judge.obstacles),
         has_skipped=any(_is_skipped_for(obstacle, history) for obstacle in obstacles),
+        suspicions=frozenset(judge.suspicions),
     )
 
 
@@ -92,6 +95,7 @@ class _Judge:
 
     Attributes:
         obstacles: For each rule that was asked and could not judge all of the run, the first reason.
+        suspicions: One for each rule that has dropped a step, and reports none.
     """
 
     def __init__(self, history: History, copies: Copies | None) -> None:
@@ -99,6 +103,7 @@ class _Judge:
         self._doubts = find_doubts(history)
         self._witnesses = Witnesses(history, copies)
         self.obstacles: dict[FieldRule, _Obstacle] = {}
+        self.suspicions: set[Suspicion] = set()
 
     def first_steps(self, rule: FieldRule) -> list[WrongStep]:
         """Return the first step that is wrong under every reading which the run allows, and the first confirmed one."""
@@ -108,20 +113,22 @@ class _Judge:
         if doubted := [variable for variable in rule.needs if variable in self._doubts]:
             self.obstacles[rule] = doubted[0]  # the steps before the doubt still count
         unconfirmed: list[WrongStep] = []
-        undecided: list[_Obstacle] = []
+        undecided: list[tuple[WrongStep, _Obstacle]] = []
         for wrong in _suspects(self._history, rule):
             if not wrong.is_borne_out(self._doubts):
-                undecided += [variable for variable in wrong.rests_on if variable in self._doubts]
+                undecided += [(wrong, variable) for variable in wrong.rests_on if variable in self._doubts]
             elif convention := unconfirmed_convention(self._history, wrong):
-                undecided.append(convention)
+                undecided.append((wrong, convention))
             elif witness := self._witnesses.proof_of_violation(wrong):
                 return [*unconfirmed[:1], replace(wrong, witness=witness)]
             elif not is_suspicion(wrong) or self._witnesses.testimony(wrong):
                 unconfirmed.append(wrong)
             elif not self._witnesses.has_cleared(wrong):
-                undecided.append(wrong.breach)
+                undecided.append((wrong, wrong.breach))
         if undecided and not unconfirmed:
-            self.obstacles.setdefault(rule, undecided[0])
+            dropped, reason = undecided[0]
+            self.obstacles.setdefault(rule, reason)
+            self.suspicions.add(Suspicion(STATE_INVARIANTS, _to_find_out(dropped, reason)))
         return unconfirmed[:1]
 
 
@@ -136,6 +143,15 @@ def _suspects(history: History, rule: FieldRule) -> list[WrongStep]:
     """Return the steps that no safe design takes, by the usual reading of fields and messages; the earliest first."""
     steps = () if rule.obstacle(history) else rule.by_usual_reading(history)
     return sorted((wrong for wrong in steps if wrong.is_sure), key=lambda wrong: wrong.at.position)
+
+
+def _to_find_out(dropped: WrongStep, reason: _Obstacle) -> str:
+    """Return how the user can tell whether a step that is not reported is a bug."""
+    if isinstance(reason, Convention):
+        return reason.to_find_out
+    if isinstance(reason, Field):
+        return f"test a version of your Raft that keeps {_SUBJECTS[reason]} as Figure 2 does"
+    return f"run more seeds with --oracles all, which may prove that a server {dropped.breach.words}"
 
 
 def _is_skipped_for(obstacle: _Obstacle, history: History) -> bool:

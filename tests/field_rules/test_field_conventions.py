@@ -153,3 +153,10 @@ def test_a_clone_whose_reply_has_an_unconfirmed_form_counts_as_a_skipped_check(t
     result = run_and_explain(request)
     assert result.verdict.is_failure == is_failure
     assert ("saved_first" in skipped_checks_of(result.not_judged)) != is_failure
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("edits", "is_suspected"), [(FIXED_LEADER, True), (slots_named("str(peer)"), False)])
+def test_only_a_skip_at_an_apparent_violation_is_a_suspicion(tmp_path, edits, is_suspected):
+    check = run_with_fields(raft_of(edits, tmp_path), "TestBasicAgree2B", oracles=OracleSet.LAB).check()
+    assert (check.has_skipped, bool(check.suspicions)) == (True, is_suspected)

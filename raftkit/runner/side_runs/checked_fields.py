@@ -31,6 +31,7 @@ def check_passed(request: RunRequest, passed: Result) -> FieldsChecked:
         blind_spot=check.left_out,
         rules=len(check.rules),
         has_skipped=check.has_skipped,
+        suspicions=check.suspicions,
     )
 
 

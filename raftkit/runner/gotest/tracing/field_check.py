@@ -39,6 +39,7 @@ def find_wrong_steps(
         rules=len(check.rules),
         blind_spot=check.left_out,
         skipped_checks=SKIPPED_FIELDS if check.has_skipped else frozenset(),
+        suspicions=check.suspicions,
     )
 
 
