@@ -10,6 +10,7 @@ from raftkit.linearizability._history import Operation, Outcome
 from raftkit.linearizability._models import Model
 from raftkit.linearizability._refutation import decide
 from raftkit.linearizability._search import LONG_STATE, GaveUp, Refuted
+from raftkit.linearizability._unwritten import first_unwritten_read
 
 BUDGET = 500_000
 """Steps of the search for one key: about a second of CPU and 100 MB of memory at most."""
@@ -61,8 +62,14 @@ def check(operations: Iterable[Operation], model: Model[Any], *, budget: int | N
         allowed = max(BUDGET, SPARE * sum(map(_size, by_key[key]))) if budget is None else budget
         outcome = decide(by_key[key], model, allowed)
         steps += outcome.steps
+        evidence = None
         if isinstance(outcome, Refuted):
             evidence = explain(by_key[key], outcome.by, model, allowed)
+        elif isinstance(outcome, GaveUp) and (read := first_unwritten_read(by_key[key], model)):
+            # The search comes first, because it shows the earliest violation, and the writes that take part in it.
+            others = len(by_key[key]) - 1
+            evidence = Counterexample(key=key, operations=(read,), blocked=read, order=(), others=others)
+        if evidence is not None:
             return CheckResult(
                 finding=HistoryVerdict.VIOLATED, operations=count, steps=steps, counterexample=evidence
             )

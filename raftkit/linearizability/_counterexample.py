@@ -28,8 +28,8 @@ class Counterexample:
 
     Attributes:
         operations: By the moment of their call. Each matters: with any of them set free, an order exists.
-        blocked: The one among them that is impossible; when it had not returned yet, an order existed.
-        order: Those that have a place in that order.
+        blocked: The one among them that is impossible.
+        order: Those that have a place in an order that existed before it returned, if the search has found one.
         others: How many further operations there are on the key; no choice of their moments helps.
         wrong_at: Where the value that ``blocked`` has read contradicts the other operations; None if that is not known.
     """
