@@ -56,7 +56,17 @@ def is_named_suite(path: Path) -> bool:
 
 def is_found_suite(path: Path, *, is_expected: bool) -> bool:
     """Whether a file that was found in a folder is a suite. It ``is_expected`` if the user has asked for suites."""
-    return has_suite_suffix(path) and is_suite(read_beginning(path) or "", is_expected=is_expected)
+    if not has_suite_suffix(path):
+        return False
+    text = read_beginning(path) or ""
+    if not is_suite(text, is_expected=True):
+        return False
+    if is_expected or is_suite(text):
+        return True
+    # A key is missing, so this is either a suite with a mistake or another tool's file.
+    from raftkit.suite import has_test_with_steps  # slow to import
+
+    return has_test_with_steps(text)
 
 
 def with_included_suites(arguments: list[str], start_folder: Path) -> list[str]:

@@ -3,6 +3,9 @@
 import re
 from pathlib import Path
 
+from raftkit.errors import SuiteError
+from raftkit.suite._step import STEPS
+from raftkit.suite._yaml_nodes import Mapping, Scalar, Sequence, YamlNode, parse_document
 from raftkit.support.paths import RUNS
 from raftkit.support.suite_files import has_key, has_suite_suffix, is_suite, read_beginning
 
@@ -32,3 +35,39 @@ def suites_with_test(folder: Path, test: str) -> list[Path]:
         if is_suite(text, is_expected=True) and has_key(text, f"(?i:(Test)?{re.escape(test)})"):
             suites.append(file)
     return suites
+
+
+def has_test_with_steps(text: str) -> bool:
+    """Whether YAML has raftkit's steps at the depth at which a suite has them, however the keys above are spelt.
+
+    A similar spelling would prove too little: other tools have keys such as ``port``, ``services`` and ``step``.
+    """
+    try:
+        document = parse_document(text.encode(), "")
+    except SuiteError:
+        return False
+    for section in _values(document):
+        for test in _values(section):
+            match test:
+                case Mapping(entries={"servers": (_, Sequence() | Mapping())}):
+                    continue  # a tool for deployment names its servers, and may also `start` and `restart` them
+            if any(map(_is_list_of_steps, _values(test))):
+                return True
+    return False
+
+
+def _values(node: YamlNode) -> list[YamlNode]:
+    return [value for _, value in node.entries.values()] if isinstance(node, Mapping) else []
+
+
+def _is_list_of_steps(node: YamlNode) -> bool:
+    """Most items are enough, because the name of a step may be misspelt, too."""
+    if not isinstance(node, Sequence):
+        return False
+    step_count = 0
+    for item in node.items:
+        if isinstance(item, Scalar):
+            step_count += item.text in STEPS
+        elif isinstance(item, Mapping):
+            step_count += not STEPS.keys().isdisjoint(item.entries)
+    return step_count > len(node.items) / 2

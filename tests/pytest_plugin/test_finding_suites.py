@@ -2,6 +2,8 @@
 
 import pytest
 
+from raftkit.pytest_plugin.arguments import is_found_suite
+
 pytest_plugins = "pytester"
 
 SUITE = "part: mine\ntests:\n  TestMine:\n    servers: 3\n    steps: [check_one_leader]\n"
@@ -32,13 +34,50 @@ def test_a_named_suite_may_have_any_suffix(pytester):
     assert collected(pytester, "my.suite", "--seed", "1") == ["my.suite::TestMine"]
 
 
-@pytest.mark.parametrize("arguments", [["typo.yaml"], ["--impl=reference"]])
+@pytest.mark.parametrize("arguments", [[], ["typo.yaml"], ["--impl=reference"]])
 def test_a_suite_with_a_typo_is_an_error_that_says_how_to_skip_it(pytester, arguments):
     (pytester.path / "typo.yaml").write_text(SUITE.replace("servers", "server"))
     result = pytester.runpytest_inprocess("--collect-only", *arguments)
 
     assert result.ret == pytest.ExitCode.INTERRUPTED
     result.stdout.fnmatch_lines(["*typo.yaml:4:*", "*-p no:raftkit*"])
+
+
+@pytest.mark.parametrize(
+    "typos",
+    [
+        {"part:": "prat:"},
+        {"tests:": "test:"},
+        {"servers:": "nodes:"},
+        {"steps:": "step:"},
+        {"servers:": "server:", "steps:": "stpes:"},
+        {"steps:": "step:", "check_one_leader": "chek_terms, sleep: 1s, check_one_leader"},
+        {"check_one_leader": "chek_one_leader"},
+    ],
+    ids=str,
+)
+def test_no_misspelt_key_hides_a_suite(tmp_path, typos):
+    text = SUITE
+    for right, wrong in typos.items():
+        text = text.replace(right, wrong)
+    (tmp_path / "typo.yaml").write_text(text)
+    assert is_found_suite(tmp_path / "typo.yaml", is_expected=False)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "on: push\njobs:\n  tests:\n    steps:\n      - {if: always(), run: pytest}\n",
+        "services:\n  tests: {image: raft, restart: always}\n",
+        "part: gearbox\ntests:\n  torque: {steps: [start, turn]}\n",
+        "port: 80\ntests:\n  load: {servers: 3, steps: [get: /, sleep: 1s, post: /]}\n",
+        "tests:\n  smoke: {servers: [web, db], steps: [restart: nginx]}\n",
+        "part: {{ name }}\ntests:\n  {% for test in tests %}\n  a: {steps: [sleep: 1s]}\n",
+    ],
+)
+def test_the_file_of_another_tool_is_left_alone(tmp_path, text):
+    (tmp_path / "other.yaml").write_text(text)
+    assert not is_found_suite(tmp_path / "other.yaml", is_expected=False)
 
 
 def test_the_header_names_a_tested_subclass(pytester):
