@@ -22,6 +22,7 @@ from raftkit.commands.new_app_adapter import (
 from raftkit.contract import APP_ADAPTER_FILE, WATCHING_ADAPTER_FILE
 from raftkit.errors import ContractError
 from raftkit.report.screen.terminal import print_text
+from raftkit.support.exit_codes import Exit
 from raftkit.support.installing import install_command
 from raftkit.support.text import pluralize, sanitize_line, sanitize_lines
 from raftkit.worlds.sandbox import isolation_here
@@ -32,8 +33,8 @@ MOST_ERRORS = 10
 _TITLES = {"term": "term", "is_leader": "role", "log": "log", "commit_index": "commit index"}
 
 
-def add_adapter(folder: Path) -> None:
-    """Write an adapter into a project that exists."""
+def add_adapter(folder: Path) -> Exit:
+    """Write an adapter into a project that exists, and return the exit code."""
     file = folder / APP_ADAPTER_FILE
     for needed in (file, folder / WATCHING_ADAPTER_FILE):
         if not is_replaceable(needed):
@@ -91,6 +92,7 @@ def add_adapter(folder: Path) -> None:
         if outcome.stage >= TrialStage.ELECTS:
             print_text("  if that file is meant for another tool, the lines above can replace it")
     _print_next_step(folder, outcome, is_drafted=not has_procfile, lacks_imports=bool(project.missing))
+    return outcome.exit_code
 
 
 def _print_findings(outcome: TrialOutcome, env_values: EnvValues) -> None:

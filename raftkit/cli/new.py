@@ -10,6 +10,7 @@ import typer
 
 from raftkit.commands.tutorial import write_python_tutorial_lab, write_tutorial_lab
 from raftkit.report.screen.terminal import print_text
+from raftkit.support.exit_codes import Exit
 
 _GO_SERVICE = (
     "a service in Go needs the course's package kvraft or kvraft1: run `raftkit test` in that folder"
@@ -50,7 +51,7 @@ def new(
             help="Make the lab of a tutorial: a complete Raft with one bug. It is in Go unless you add --python.",
         ),
     ] = False,
-) -> None:
+) -> int:
     """Create a Raft skeleton for you to complete, or an adapter for an existing Raft."""
     if python and go:
         raise typer.BadParameter("it cannot be combined with --go", param_hint="--python")
@@ -61,8 +62,7 @@ def new(
     if adapter and not go and folder.is_dir() and any(folder.iterdir()):
         from raftkit.cli.app_adapter import add_adapter  # slow to import
 
-        add_adapter(folder)
-        return
+        return add_adapter(folder)
     target = folder / "kv.py" if kv else folder
     if os.path.lexists(target) and (not target.is_dir() or any(target.iterdir())):
         raise typer.BadParameter(
@@ -91,6 +91,7 @@ def new(
         print_text(f"  raftkit docs {page}")
     else:
         _print_next_steps(folder, target, go=go, adapter=adapter, kv=kv)
+    return Exit.PASSED
 
 
 def _print_next_steps(folder: Path, target: Path, *, go: bool, adapter: bool, kv: bool) -> None:

@@ -28,6 +28,7 @@ from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.conditions import Conditions
 from raftkit.runner.request import RunRequest
+from raftkit.support.exit_codes import Exit
 from raftkit.support.output_files import OutputFile
 from raftkit.support.output_kinds import APP_ADAPTER
 from raftkit.support.text import sanitize_lines
@@ -43,7 +44,8 @@ LARGE_CLUSTER = 7
 """The most servers in a test of the lab."""
 _TOO_SLOW = ("TooManyEvents", "TooManySteps", "CpuLimit")
 """Kinds of failures. None depends on real time, so a busy machine causes none."""
-_NO_RESULT = ("Hung", "Starved", "MemoryLimitExceeded", "HarnessLimit", "HarnessFault", "MachineFault")
+_NOT_THE_APPS_FAULT = ("Starved", "HarnessLimit", "HarnessFault", "MachineFault")
+_NO_RESULT = ("Hung", "MemoryLimitExceeded", *_NOT_THE_APPS_FAULT)
 _ELECTION = ["check_one_leader: {save: old}"]
 _TWO_ELECTIONS = [*_ELECTION, "disconnect: old", "check_one_leader", "connect: old", "sleep: 1s"]
 _FIRST_COMMAND = [*_ELECTION, "start: {server: old, command: 1}", "sleep: 300ms"]
@@ -103,6 +105,16 @@ class TrialOutcome:
     def is_cut_short(self) -> bool:
         """Whether a limit, a hang or a fault of the machine has ended a run."""
         return self.is_too_slow or (self.failure is not None and self.failure.kind in _NO_RESULT)
+
+    @property
+    def exit_code(self) -> Exit:
+        """The command's exit code. It is 0 only if the tests of the adapter have passed."""
+        if self.mistake is not None:
+            return Exit.USAGE
+        if self.failure is not None:
+            # A wrong adapter and a bug in the app can fail in the same way, so neither is a verdict on the Raft.
+            return Exit.FAULT if self.failure.kind in _NOT_THE_APPS_FAULT else Exit.USAGE
+        return Exit.PASSED if self.stage >= TrialStage.ELECTS else Exit.USAGE
 
     def with_errors(self, errors: Iterable[AppError], occasion: str = "") -> "TrialOutcome":
         """Add the exceptions at new places. ``occasion`` begins their summaries, if raftkit's guess led to them."""

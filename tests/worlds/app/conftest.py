@@ -34,9 +34,9 @@ def child():
 def new_adapter(monkeypatch, capsys):
     """Run ``raftkit new --adapter .`` in a folder, and return its output."""
 
-    def run_in(folder):
+    def run_in(folder, exit_code=0):
         monkeypatch.chdir(folder)
-        assert run(["new", "--adapter", "."]) == 0
+        assert run(["new", "--adapter", "."]) == exit_code
         return capsys.readouterr().out
 
     return run_in

@@ -97,7 +97,7 @@ def test_a_trial_learns_the_ports_the_size_and_the_clock_factor(new_adapter, tmp
 def test_the_file_is_written_although_the_trial_fails(tmp_path):
     (tmp_path / "node.py").write_text("import os\nint(os.environ['COLOUR'])\nimport socket\nserver.listen()")
     done = run_raftkit("new", "--adapter", ".", cwd=tmp_path)
-    assert (done.returncode, "ValueError" in done.stdout) == (0, True)
+    assert (done.returncode, "ValueError" in done.stdout) == (4, True)
     assert "correct the draft in Procfile" in done.stdout
     assert "server0: COLOUR=COLOUR python node.py" in (tmp_path / "Procfile").read_text()
     assert "# To do" in (tmp_path / "raftkit_adapter.py").read_text()
@@ -105,7 +105,7 @@ def test_the_file_is_written_although_the_trial_fails(tmp_path):
     # The adapter is still as it was written, so a second try may replace it.
     (tmp_path / "Procfile").write_text("a: COLOUR=1 python node.py\nb: python node.py\nc: python node.py")
     again = run_raftkit("new", "--adapter", ".", cwd=tmp_path)
-    assert (again.returncode, "Procfile:1" in again.stdout, "NameError" in again.stdout) == (0, True, True)
+    assert (again.returncode, "Procfile:1" in again.stdout, "NameError" in again.stdout) == (4, True, True)
 
 
 @pytest.mark.slow
@@ -113,7 +113,7 @@ def test_a_foreign_procfile_is_named_and_left_unchanged(tmp_path):
     (tmp_path / "node.py").write_text("import sys\nint(sys.argv[1])\nimport socket\nserver.listen()")
     (tmp_path / "Procfile").write_text("web: gunicorn node:app")
     done = run_raftkit("new", "--adapter", ".", cwd=tmp_path)
-    assert (done.returncode, "Procfile:1" in done.stdout) == (0, True)
+    assert (done.returncode, "Procfile:1" in done.stdout) == (4, True)
     assert (tmp_path / "Procfile").read_text() == "web: gunicorn node:app"
 
 

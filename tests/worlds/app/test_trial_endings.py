@@ -10,7 +10,14 @@ import pytest
 
 from raftkit.cli import app_adapter
 from raftkit.cli.commands import run
-from raftkit.commands.new_app_adapter import AdapterTrial, _trial, is_replaceable, read_project
+from raftkit.commands.new_app_adapter import (
+    AdapterTrial,
+    TrialOutcome,
+    TrialStage,
+    _trial,
+    is_replaceable,
+    read_project,
+)
 from raftkit.errors import ContractError
 from raftkit.model import Failure
 from raftkit.support.exit_codes import Exit
@@ -130,7 +137,7 @@ def test_the_exception_of_a_draft_that_is_passed_over_is_shown(trial, tmp_path):
 def test_the_command_shows_an_exception_without_the_values_of_dotenv(new_adapter, tmp_path):
     (tmp_path / ".env").write_text("TOKEN=hunter2")
     code = f"token = 'hunter' + '2'\n{LISTEN}threading.Timer(0.2, lambda: {{}}[token]).start()\n{SERVE}"
-    output = new_adapter(write_app(tmp_path, code))
+    output = new_adapter(write_app(tmp_path, code), Exit.USAGE)
     assert "KeyError: '${TOKEN}'" in output
     assert "node.py:5" in output
     assert "hunter2" not in output
@@ -155,12 +162,33 @@ def end_each_run_with(monkeypatch, kind):
     )
 
 
-@pytest.mark.parametrize("kind", ["Hung", "Starved"])
-def test_a_limit_of_real_time_says_nothing_about_speed_or_ports(new_adapter, tmp_path, monkeypatch, kind):
+@pytest.mark.parametrize(("kind", "exit_code"), [("Hung", Exit.USAGE), ("Starved", Exit.FAULT)])
+def test_a_limit_of_real_time_says_nothing_about_speed_or_ports(
+    new_adapter, tmp_path, monkeypatch, kind, exit_code
+):
     end_each_run_with(monkeypatch, kind)
-    output = new_adapter(write_app(tmp_path, LISTEN))
+    output = new_adapter(write_app(tmp_path, LISTEN), exit_code)
     assert "did not finish: its summary" in output
     assert not any(word in output for word in ("slow", "sleep", "Procfile", "ports"))
+
+
+@pytest.mark.parametrize(
+    ("stage", "mistake", "kind", "exit_code"),
+    [
+        (TrialStage.COMMITS, "", "", Exit.PASSED),
+        (TrialStage.ELECTS, "", "", Exit.PASSED),  # it has no client
+        (TrialStage.ELECTS, "the client fails", "", Exit.USAGE),
+        (TrialStage.ELECTS, "", "AgreementFailed", Exit.USAGE),
+        (TrialStage.ELECTS, "", "HarnessFault", Exit.FAULT),
+        (TrialStage.TALKS, "", "NoLeader", Exit.USAGE),
+        (TrialStage.TALKS, "", "TooManyEvents", Exit.USAGE),
+        (TrialStage.LISTENS, "", "", Exit.USAGE),
+    ],
+)
+def test_only_an_adapter_that_has_passed_its_trial_gives_exit_code_0(stage, mistake, kind, exit_code):
+    failure = Failure(kind=kind, summary="") if kind else None
+    outcome = TrialOutcome(None, stage, ContractError(mistake) if mistake else None, failure)
+    assert outcome.exit_code is exit_code
 
 
 def test_a_pipe_that_closes_during_the_trial_leaves_whole_files(tmp_path, monkeypatch, capsys):
@@ -212,16 +240,16 @@ def test_the_command_refuses_to_replace_what_the_user_has_made(tmp_path, capsys,
 
 
 @pytest.mark.parametrize("name", ["raftkit_adapter.py", "raftkit_watching.py", "Procfile"])
-def test_a_file_that_the_user_saves_during_the_trial_survives(tmp_path, monkeypatch, name):
+def test_a_file_that_the_user_saves_during_the_trial_survives(tmp_path, monkeypatch, capsys, name):
     def save_and_fail(*_):
         (tmp_path / name).write_text("mine")
         return [], None, Failure(kind="NoLeader", summary="")
 
     (write_app(tmp_path, LISTEN) / "Procfile").unlink()
     monkeypatch.setattr(AdapterTrial, "_run", save_and_fail)
-    exit_code = run(["new", "--adapter", str(tmp_path)])
+    assert run(["new", "--adapter", str(tmp_path)]) == Exit.USAGE
     assert (tmp_path / name).read_text() == "mine"
-    assert (exit_code == Exit.USAGE) == (name == "raftkit_adapter.py")
+    assert ("cannot be made" in " ".join(capsys.readouterr().err.split())) == (name == "raftkit_adapter.py")
 
 
 def test_an_empty_adapter_and_the_leftovers_of_a_killed_trial_are_replaced(
@@ -230,9 +258,9 @@ def test_an_empty_adapter_and_the_leftovers_of_a_killed_trial_are_replaced(
     end_each_run_with(monkeypatch, "NoLeader")
     adapter = write_app(tmp_path, LISTEN) / "raftkit_adapter.py"
     adapter.touch()
-    new_adapter(tmp_path)
+    new_adapter(tmp_path, Exit.USAGE)
     (tmp_path / "raftkit_watching.py").write_text(adapter.read_text())
-    new_adapter(tmp_path)
+    new_adapter(tmp_path, Exit.USAGE)
     assert adapter.read_text()
     assert is_replaceable(adapter)
     assert not (tmp_path / "raftkit_watching.py").exists()
@@ -250,6 +278,6 @@ def test_the_app_is_isolated_only_where_that_holds(new_adapter, tmp_path, monkey
 
     monkeypatch.setattr(app_adapter, "isolation_here", lambda: Isolation(level, files=hides_files))
     monkeypatch.setattr(_trial.RunnerClient, "run", note_mode)
-    output = new_adapter(write_app(tmp_path, LISTEN))
+    output = new_adapter(write_app(tmp_path, LISTEN), Exit.USAGE)
     assert modes == {hides_files}
     assert ("without isolation" in output) != hides_files
