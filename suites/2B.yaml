@@ -280,7 +280,6 @@ tests:
 other_sizes:
   TestBasicAgree2B: {servers: [4, 5, 6, 7]}
   TestRPCBytes2B: {servers: [4, 5, 6, 7]}
-  TestFailAgree2B: {servers: [4, 5, 6, 7]}
   TestConcurrentStarts2B: {servers: [4, 5, 6, 7]}
 
   TestFollowerFailure2B:
@@ -316,6 +315,26 @@ other_sizes:
       - start: {server: all, command: 104}
       - sleep: 2 * election_timeout
       - check_not_committed: 4
+
+  TestFailAgree2B:
+    servers: [4, 5, 6, 7]
+    steps:
+      - agree: {command: 101, servers: all}
+      - check_one_leader: {save: leader}
+      - disconnect: leader + 1
+      - agree: {command: 102, servers: n - 1}
+      - agree: {command: 103, servers: n - 1}
+
+      # only the smallest majority is left, so each copy counts, also the leader's
+      - {repeat: n - majority, as: i, from: 1, steps: [disconnect: leader + i]}
+      - sleep: election_timeout
+      - agree: {command: 104, servers: majority, retry: true}
+      - agree: {command: 105, servers: majority, retry: true}
+
+      - connect: disconnected
+      - agree: {command: 106, servers: all, retry: true}
+      - sleep: election_timeout
+      - agree: {command: 107, servers: all, retry: true}
 
   TestRejoin2B:
     servers: [4, 5, 6, 7]

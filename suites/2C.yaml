@@ -227,6 +227,7 @@ tests:
 # For an app with a fixed number of servers.
 other_sizes:
   TestPersist12C: {servers: [4, 5, 6, 7]}
+  TestUnreliableAgree2C: {servers: [3, 4, 6, 7]}
   TestPersist32C:
     servers: [4, 5, 6, 7]
     steps:

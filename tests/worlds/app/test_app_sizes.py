@@ -6,6 +6,7 @@ from app_runs import changed_example, run_in_suite
 from raftkit.commands.shrink.suite_tree import isolate_test
 from raftkit.contract import Edition
 from raftkit.errors import SuiteError
+from raftkit.model import Verdict
 from raftkit.runner.setup.left_out import lacking
 from raftkit.suite import find_tests, load_suite, suites_dir
 
@@ -34,6 +35,42 @@ def test_five_servers_must_replace_their_leader(child, tmp_path):
     never_stands_again = {"previous = request.prev": "self.deadline = 1e18; previous = request.prev"}
     changed_example(tmp_path, "with_grpc", never_stands_again, "cluster_size = 5")
     assert run_in_suite(child, tmp_path, ELECTIONS, "TestReElection2A").failure.kind == "NoLeader"
+
+
+@pytest.mark.parametrize("size", [3, 4, 5, 6, 7])
+def test_each_size_gets_a_bare_majority_and_a_lossy_network(size):
+    edition = Edition(is_app=True, cluster_size=size)
+    assert {"TestFailAgree2B", "TestUnreliableAgree2C"} <= {
+        test.id for test in TESTS if not lacking(edition, test)
+    }
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("size", [5, pytest.param(7, marks=pytest.mark.nightly)])
+def test_a_leader_must_count_its_own_copy(child, tmp_path, size):
+    only_followers = {"[len(self.log) - 1, *self.match_index.values()]": "self.match_index.values()"}
+    changed_example(tmp_path, "with_grpc", only_followers, f"cluster_size = {size}")
+    result = run_in_suite(child, tmp_path, suites_dir() / "2B.yaml", "TestFailAgree2B")
+    assert (result.failure.kind, result.servers) == ("AgreementFailed", size)
+
+
+def run_on_a_lossy_network(child, folder, size, changes):
+    changed_example(folder, "with_grpc", changes, f"cluster_size = {size}")
+    return run_in_suite(child, folder, suites_dir() / "2C.yaml", "TestUnreliableAgree2C")
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("size", [3, 4, 7])
+def test_a_sound_app_of_each_size_passes_on_a_lossy_network(child, tmp_path, size):
+    result = run_on_a_lossy_network(child, tmp_path, size, {})
+    assert (result.verdict, result.servers) == (Verdict.PASSED, size)
+
+
+@pytest.mark.slow
+def test_three_servers_must_not_cut_their_logs_for_a_late_request(child, tmp_path):
+    always_cuts = {'index < len(self.log) and self.log[index]["term"] != entry.term': "True"}
+    result = run_on_a_lossy_network(child, tmp_path, 3, always_cuts)
+    assert (result.failure.kind, result.servers) == ("AcknowledgedEntryLost", 3)
 
 
 @pytest.mark.parametrize("size", [3, 5])
