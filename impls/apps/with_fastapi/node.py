@@ -56,8 +56,10 @@ class Node:
         self.client = httpx.AsyncClient(timeout=CALL_SECONDS)
         self.tasks = asyncio.TaskGroup()
         self.file = Path(__file__).with_name(f"{address}.json")
-        saved = json.loads(self.file.read_text()) if self.file.exists() else (0, None, [])
-        self.term, self.voted_for, self.log = saved
+        self.term, self.voted_for, self.log = 0, None, []
+        if self.file.exists():
+            self.term, self.voted_for, self.log = json.loads(self.file.read_text())
+            self.sync_folder()  # the last process may have ended between its rename and its sync
         self.role = Role.FOLLOWER
         self.commit_index = -1
         self.votes: set[str] = set()
@@ -66,16 +68,28 @@ class Node:
         self.reset_timer()
 
     def save(self) -> None:
-        """Survive the end of the process. Without an fsync, a power loss may still take the state."""
         new = self.file.with_suffix(".new")
         try:
-            new.write_text(json.dumps([self.term, self.voted_for, self.log]))
+            with new.open("w") as file:
+                file.write(json.dumps([self.term, self.voted_for, self.log]))
+                file.flush()
+                os.fsync(file)
             new.replace(self.file)
         except OSError:
             os._exit(1)  # FastAPI would catch an exception, and the server would go on with unsaved state
+        self.sync_folder()
 
     def term_at(self, index: int) -> int:
         return self.log[index]["term"] if index >= 0 else 0
+
+    def sync_folder(self) -> None:
+        """Make a rename survive a power loss."""
+        try:
+            folder = os.open(self.file.parent, os.O_RDONLY)
+            os.fsync(folder)
+            os.close(folder)
+        except OSError:
+            os._exit(1)
 
     def reset_timer(self) -> None:
         self.deadline = time.monotonic() + random.uniform(*ELECTION_SECONDS)

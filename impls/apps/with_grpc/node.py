@@ -35,6 +35,7 @@ class Node(raft_pb2_grpc.RaftServicer):
         if os.path.exists(self.file):
             with open(self.file) as file:
                 self.current_term, self.voted_for, self.log = json.load(file)
+            self.sync_folder()  # the last process may have ended between its rename and its sync
         self.role = "follower"
         self.commit_index = 0
         self.votes: set[int] = set()
@@ -49,11 +50,18 @@ class Node(raft_pb2_grpc.RaftServicer):
                 file.flush()
                 os.fsync(file)
             os.replace(f"{self.file}.new", self.file)
+        except OSError:
+            os._exit(1)  # gRPC would catch an exception, and the server would go on with unsaved state
+        self.sync_folder()
+
+    def sync_folder(self) -> None:
+        """Make a rename survive a power loss."""
+        try:
             folder = os.open(".", os.O_RDONLY)
             os.fsync(folder)
             os.close(folder)
         except OSError:
-            os._exit(1)  # gRPC would catch an exception, and the server would go on with unsaved state
+            os._exit(1)
 
     def reset_timer(self) -> None:
         self.deadline = time.monotonic() + random.uniform(*ELECTION_SECONDS)

@@ -35,6 +35,7 @@ class Node:
         self.file = f"node{me}.json"
         with suppress(FileNotFoundError), open(self.file) as file:
             self.current_term, self.voted_for, self.log = json.load(file)
+            self.sync_folder()  # the last process may have ended between its rename and its sync
         self.reset_timer()
 
     def save(self) -> None:
@@ -46,6 +47,16 @@ class Node:
             os.replace(f"{self.file}.new", self.file)
         except OSError:
             os._exit(1)  # it must not answer with a state that a restart would lose
+        self.sync_folder()
+
+    def sync_folder(self) -> None:
+        """Make a rename survive a power loss."""
+        try:
+            folder = os.open(".", os.O_RDONLY)
+            os.fsync(folder)
+            os.close(folder)
+        except OSError:
+            os._exit(1)
 
     def reset_timer(self) -> None:
         self.deadline = time.monotonic() + random.uniform(0.4, 0.8)

@@ -19,16 +19,16 @@ digests:
     TestChaos-1: eb9c6440d3bab880
   grpc:
     TestLateMessagesStorm-1: cd80aa8e9f7281a7
-    TestPersist12C-1: 4b623cfadf6fa412
+    TestPersist12C-1: 45435a3814f34e1d
     TestReElection2A-1: 9ee7c1f0ba5a0e42
   fastapi:
-    TestLateMessagesStorm-1: 1a80dc9171052abd
-    TestPersist12C-1: a9122dcdd2e72229
-    TestReElection2A-1: 4a2066d791d71faf
+    TestLateMessagesStorm-1: 974c50f6351fc5ab
+    TestPersist12C-1: '5315163632644993'
+    TestReElection2A-1: 77e98e86d283eda9
   tcp:
-    TestLateMessagesStorm-1: f54c10c595662a57
-    TestPersist12C-1: 1d607ff6af72cb49
-    TestReElection2A-1: f55914493810cdef
+    TestLateMessagesStorm-1: 95ae6214476df4de
+    TestPersist12C-1: 57d33375543d28d1
+    TestReElection2A-1: d82e64994a2b19e6
   go:
     TestCrashAfterEachSave-1: 41909d6bd908986e
     TestLateMessagesStorm-1: 670187c52146e591
