@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=schema.json
-# Crashes among the operations on a server's own files. Each change and each sync counts as a save. With --disk power
-# or --disk posix, most crashes are power losses. Commands are long, so that most records cross the end of a sector.
+# Crashes among the operations on a server's own files. Each change and each sync counts as a save. Except with
+# --disk kill, most crashes are power losses. Commands are long, so that most records cross the end of a sector.
 
 part: disk
 title: crashes among the operations on files

@@ -28,7 +28,7 @@ from raftkit.cli.options import (
 )
 from raftkit.cli.output_options import JsonOption, OutputOption
 from raftkit.cli.run_options import require_isolation
-from raftkit.model import USUAL_MODE, DiskModel, OracleSet
+from raftkit.model import USUAL_MODE, OracleSet
 from raftkit.support.option_values import parse_seeds
 from raftkit.support.output_files import remove_reports
 
@@ -74,7 +74,7 @@ def bisect(
     preempt: PreemptOption = False,
     race: RaceOption = False,
     clock_factor: ClockFactorOption = 1,
-    disk: DiskOption = DiskModel.KILL,
+    disk: DiskOption = None,
     output: OutputOption = None,
     json: JsonOption = None,
 ) -> int:

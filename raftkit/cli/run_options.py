@@ -30,7 +30,7 @@ from raftkit.cli.options import (
 )
 from raftkit.cli.output_options import JsonOption, JunitOption, refuse_same_file
 from raftkit.errors import RaftkitError, refuse_other_simulator
-from raftkit.model import SIMULATOR_VERSION, Clock, DiskModel, OracleSet, RunMode
+from raftkit.model import SIMULATOR_VERSION, Clock, OracleSet, RunMode
 from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
 from raftkit.support.output_files import remove_reports
 
@@ -143,7 +143,7 @@ class SuiteOptions:
     ] = False
     race: RaceOption = False
     clock_factor: ClockFactorOption = 1
-    disk: DiskOption = DiskModel.KILL
+    disk: DiskOption = None
     log_level: Annotated[str | None, typer.Option(metavar="LEVEL", help=RUN_OPTIONS["--log-level"])] = None
 
     def mode(self, common: CommonOptions) -> RunMode:

@@ -71,6 +71,7 @@ def parse_settings(config: pytest.Config, session_folder: Path) -> Settings:
 
 
 def _mode(config: pytest.Config) -> RunMode:
+    disk = given_value(config, "--disk")
     return RunMode(
         isolate=bool(given_value(config, "--isolate")),
         apart=bool(given_value(config, "--apart")),
@@ -81,7 +82,7 @@ def _mode(config: pytest.Config) -> RunMode:
         race=bool(given_value(config, "--race")),
         clock=Clock(given_value(config, "--clock") or Clock.VIRTUAL),
         fail_on_remarks=bool(given_value(config, "--fail-on-warnings")),
-        disk=DiskModel(given_value(config, "--disk") or DiskModel.KILL),
+        disk=DiskModel(disk) if disk else None,
         clock_factor=_clock_factor(given_value(config, "--clock-factor")),
         log_level=_log_level(config),
     )

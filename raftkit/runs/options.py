@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from msgspec import UNSET
 
-from raftkit.model import SECOND, Clock, DiskModel, Limits, OracleSet, RunMode
+from raftkit.model import SECOND, Clock, Limits, OracleSet, RunMode
 from raftkit.model.harshness import Harshness
 from raftkit.model.log_levels import log_level_text
 from raftkit.support.option_values import duration_text, size_text
@@ -43,7 +43,8 @@ RUN_OPTIONS = {
     "longer than about a second.",
     "--disk": "What a crash does to the files of a Raft that has its own storage. kill: every finished write "
     "survives. power: writes that were not synced can be lost. posix: like power, but with fewer "
-    "guarantees; for example, a new file can vanish unless its folder was synced.",
+    "guarantees; for example, a new file can vanish unless its folder was synced. Default: power in the suite "
+    "disk, and kill in all others.",
     "--schedule": "Refuse to run unless this raftkit has simulator version N. A seed repeats a run only with "
     "the same version.",
     "--log-level": "Record log messages of this level and above: DEBUG, INFO, WARNING, ERROR, CRITICAL or a "
@@ -100,7 +101,7 @@ def mode_options(mode: RunMode) -> list[str]:
         f"--condition={mode.named_condition}": mode.named_condition is not None,
         f"--clock={mode.clock.value}": mode.clock is not Clock.VIRTUAL,
         f"--clock-factor={mode.clock_factor}": mode.clock_factor != 1,
-        f"--disk={mode.disk.value}": mode.disk is not DiskModel.KILL,
+        f"--disk={mode.disk}": mode.disk is not None,
         "--fail-on-warnings": mode.fail_on_remarks,
     }
     options = [name for name, is_chosen in chosen.items() if is_chosen]

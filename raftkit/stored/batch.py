@@ -19,7 +19,7 @@ def upgrade_batch(stored: Any) -> Any:
     """
     if not is_older(stored, BATCH_FORMAT):
         return stored
-    mode = upgrade_mode(stored.get("mode", {}))
+    mode = upgrade_mode(stored.get("mode", {}), stored.get("tests"))
     versions = stored.get("versions")
     if isinstance(versions, list):
         versions = [upgrade_implementation(version, mode) for version in versions]

@@ -27,5 +27,6 @@ def upgrade_open_failures(stored: Any) -> Any:
 def _upgrade_entry(entry: Any) -> Any:
     match entry:
         case {"mode": mode, "whole": str(command)}:
-            return entry | {"mode": upgrade_mode(mode), "whole": upgrade_command(command)}
+            upgraded = entry | {"mode": upgrade_mode(mode, entry.get("tests"))}
+            return upgraded | {"whole": upgrade_command(command, upgraded)}
     return entry

@@ -6,7 +6,7 @@ from typing import Literal, TypeAlias
 
 from raftkit.cluster import TimeoutOrder
 from raftkit.cluster.raft_group import SNAPSHOT_EVERY
-from raftkit.model import RunMode
+from raftkit.model import DISK, DiskModel, RunMode
 from raftkit.suite._background_faults import BackgroundFault
 from raftkit.suite._fields import expressions_of
 from raftkit.suite._step import Step, StepTrait, steps_with
@@ -117,6 +117,13 @@ class Test:
     def has_delays_in(self, mode: RunMode) -> bool:
         """Whether its runs in this mode have delays. Either of the two can turn them off."""
         return self.delays and mode.delays
+
+    def disk_in(self, mode: RunMode) -> DiskModel:
+        """Return what a crash does to a server's own files in this mode."""
+        if mode.disk is not None:
+            return mode.disk
+        # Only a power loss shows a missing sync, and a Raft's files are what the suite `disk` is about.
+        return DiskModel.POWER if self.part == DISK else DiskModel.KILL
 
     @property
     def may_be_rough(self) -> bool:

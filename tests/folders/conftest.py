@@ -52,7 +52,7 @@ def run_skeleton(tmp_path: Path) -> Callable[..., Result]:
     """Run a test on the skeleton, after replacing some texts in its wal.py."""
 
     def run(
-        test: str, disk: str, *edits: tuple[str, str], seed: int = 1, suite: str = "disk", **mode: Any
+        test: str, disk: str | None, *edits: tuple[str, str], seed: int = 1, suite: str = "disk", **mode: Any
     ) -> Result:
         folder = shutil.copytree(impls_dir() / "skeleton_adapter", tmp_path / "mine", dirs_exist_ok=True)
         text = (folder / "wal.py").read_text()
@@ -68,7 +68,7 @@ def run_skeleton(tmp_path: Path) -> Callable[..., Result]:
                 seed=seed,
                 limits=Limits(),
                 trace_file=str(tmp_path / "trace.jsonl"),
-                mode=replace(USUAL_MODE, disk=DiskModel(disk), **mode),
+                mode=replace(USUAL_MODE, disk=DiskModel(disk) if disk else None, **mode),
             )
         )
 

@@ -9,12 +9,14 @@ import pytest
 
 from raftkit.explain.files.losses import Loss, classify
 from raftkit.explain.files.search import _Search
-from raftkit.model import Result, Verdict
+from raftkit.model import DiskModel, Result, RunMode, Verdict
 from raftkit.model.file_changes import MadeChange
 from raftkit.model.files import FileChange, FolderOperation
 from raftkit.report.ending import CommandEnding
 from raftkit.runs.batch.plan import offered_parts
-from raftkit.support.paths import impls_dir
+from raftkit.runs.options import mode_options
+from raftkit.suite import find_tests
+from raftkit.support.paths import impls_dir, suites_dir
 
 Run = Callable[..., Result]
 NO_SYNC = ("    file.flush()\n    os.fsync(file.fileno())", "    file.flush()")
@@ -75,7 +77,7 @@ def test_a_raft_that_never_syncs_is_told_so_and_passes_kill(run_skeleton: Run) -
 @pytest.mark.parametrize(
     ("test", "disk", "edits", "cause", "line"),
     [
-        ("TestAllServersDisk", "power", [("os.fsync(", "(")], "never_synced", "file.write("),
+        ("TestAllServersDisk", None, [("os.fsync(", "(")], "never_synced", "file.write("),
         ("TestAllServersDisk", "kill", [("    file.flush()\n", "")], "not_flushed", "file.write("),
         ("TestOneServerDisk", "power", [("self.file.truncate(end)", "")], "torn", "file.write("),
         ("TestSnapshotsDisk", "posix", UNSYNCED_RENAME, "unsynced_name", "os.replace("),
@@ -93,7 +95,7 @@ def test_a_raft_that_never_syncs_is_told_so_and_passes_kill(run_skeleton: Run) -
 )
 @pytest.mark.sweep(by=["disk", lambda cause: cause == "failed_write"])  # a store with that mistake has passed
 def test_a_mistake_is_proved(
-    run_skeleton: Run, test: str, disk: str, edits: list[tuple[str, str]], cause: str, line: str
+    run_skeleton: Run, test: str, disk: str | None, edits: list[tuple[str, str]], cause: str, line: str
 ) -> None:
     results = (run_skeleton(test, disk, *edits, seed=seed) for seed in range(1, 6))
     failure = next(result.failure for result in results if result.verdict.is_failure)
@@ -170,6 +172,17 @@ def test_a_bug_beside_correct_storage_is_not_blamed_on_a_lost_write(run_skeleton
 def test_isolation_gives_the_same_trace(run_skeleton: Run) -> None:
     plain, isolated = (run_skeleton("TestAllServersDisk", "posix", isolate=each) for each in (False, True))
     assert (isolated.verdict, isolated.trace_digest) == (Verdict.PASSED, plain.trace_digest)
+
+
+@pytest.mark.parametrize(
+    ("name", "default"), [("TestAllServersDisk", DiskModel.POWER), ("TestPersist12C", DiskModel.KILL)]
+)
+def test_the_suite_chooses_the_disk_unless_the_option_does(name: str, default: DiskModel) -> None:
+    (test,) = find_tests([name], suites_dir=suites_dir())
+    assert (test.disk_in(RunMode()), mode_options(RunMode())) == (default, [])
+    for disk in DiskModel:
+        mode = RunMode(disk=disk)
+        assert (test.disk_in(mode), mode_options(mode)) == (disk, [f"--disk={disk.value}"])
 
 
 def test_only_a_raft_with_files_gets_the_suite_by_default() -> None:

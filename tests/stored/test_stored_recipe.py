@@ -7,14 +7,15 @@ import msgspec
 import pytest
 
 from raftkit.errors import NoSuchRun
-from raftkit.model import SIMULATOR_VERSION, Limits, RunMode
+from raftkit.model import SIMULATOR_VERSION, DiskModel, Limits, RunMode
 from raftkit.model.harshness import Harshness
 from raftkit.runner import RunRequest
 from raftkit.runner.repeating.recipe import load_failure, recipe
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runs.batch.plan.seeds import Seeds
 from raftkit.runs.batch.plan.spec import BatchError, BatchSpec, load_spec
-from raftkit.stored.batch import BATCH_FORMAT
+from raftkit.stored.batch import BATCH_FORMAT, upgrade_batch
+from raftkit.stored.open_failures import upgrade_open_failures
 from raftkit.stored.recipe import upgrade_command
 from raftkit.support.paths import RESULT_FILE
 
@@ -73,6 +74,33 @@ def test_a_stored_failure_keeps_its_schedule(
 def test_a_stored_batch_keeps_its_schedule(tmp_path: Path, stored: dict[str, object], meant: RunMode) -> None:
     store_batch(tmp_path, stored)
     assert load_spec(tmp_path).mode == meant
+
+
+@pytest.mark.parametrize(
+    ("schedule", "suite", "stored", "meant", "option"),
+    [
+        (9, "disk.yaml", "kill", DiskModel.KILL, " --disk=kill"),
+        (9, "2C.yaml", "kill", None, ""),
+        (9, "disk.yaml", "posix", DiskModel.POSIX, ""),
+        (10, "disk.yaml", None, None, ""),
+        (10, "2C.yaml", "kill", DiskModel.KILL, " --disk=kill"),
+    ],
+)
+def test_a_stored_failure_keeps_its_disk(tmp_path, schedule, suite, stored, meant, option):
+    store_failure(tmp_path, {"mode": {"schedule": schedule, "disk": stored}, "suite": f"/suites/{suite}"})
+    failure = load_failure(tmp_path)
+    assert failure.recipe.mode.disk is meant
+    today = msgspec.to_builtins(failure.recipe)
+    assert upgrade_command("raftkit test A", today) == f"raftkit test A{option}"
+    assert upgrade_command(f"raftkit test A{option}", today) == f"raftkit test A{option}"
+
+
+@pytest.mark.parametrize(("test", "disk"), [("TestFullDisk1", "kill"), ("TestPersist12C", None)])
+def test_an_old_session_names_its_disk_only_if_the_default_has_changed(test, disk):
+    mode = {"schedule": 9, "disk": "kill"}
+    assert upgrade_batch({"mode": mode, "tests": [{"id": test}]})["mode"]["disk"] == disk
+    (entry,) = upgrade_open_failures({"mode": mode, "tests": [test], "whole": "raftkit test"})["entries"]
+    assert (entry["mode"]["disk"], "--disk=kill" in entry["whole"]) == (disk, disk is not None)
 
 
 def test_a_damaged_mode_is_named(tmp_path: Path) -> None:

@@ -130,7 +130,7 @@ class Folders:
         saves_in_files = bool(seen & WRITES) and not has_saved
         texts = []
         if has_losses and has_saved and not seen:
-            texts.append(f"--disk {self.model} has no effect: this Raft writes no files")
+            texts.append("this Raft writes no simulated files, so a power loss is only a crash")
         if saves_in_files and FolderOperation.SYNC not in seen:
             texts.append(
                 "this Raft never syncs its files, so a power loss can take back its votes and entries"

@@ -214,6 +214,5 @@ def _is_like_course(storm: _Storm) -> bool:
     """The course's labs have no optional parts, no files of their own, and no clocks of another speed."""
     test, mode = storm.test, storm.plan.request.mode
     has_optional_part = bool(test.needs) or test.voters is not None
-    return (
-        not has_optional_part and test.part != DISK and mode.disk is DiskModel.KILL and mode.clock_factor == 1
-    )
+    tests_files = test.part == DISK or test.disk_in(mode) is not DiskModel.KILL
+    return not has_optional_part and not tests_files and mode.clock_factor == 1

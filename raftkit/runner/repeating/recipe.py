@@ -144,8 +144,9 @@ def load_failure(folder: Path) -> SavedFailure:
     file = folder / RESULT_FILE
     try:
         stored = msgspec.json.decode(file.read_bytes(), type=dict)
-        saved = msgspec.convert(stored | {"recipe": upgrade_recipe(stored.get("recipe"))}, SavedFailure)
-        saved.repeat = command_from_here(upgrade_command(saved.repeat), saved.started_in)
+        upgraded = upgrade_recipe(stored.get("recipe"))
+        saved = msgspec.convert(stored | {"recipe": upgraded}, SavedFailure)
+        saved.repeat = command_from_here(upgrade_command(saved.repeat, upgraded), saved.started_in)
         return saved
     except OSError as error:
         raise NoSuchRun(
