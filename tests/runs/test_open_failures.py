@@ -8,7 +8,7 @@ from random import Random
 import pytest
 
 from raftkit.errors import NothingToRepeat
-from raftkit.model import SECOND, Limits, OracleSet, RunMode, Verdict
+from raftkit.model import SECOND, DiskModel, Limits, OracleSet, RunMode, Verdict
 from raftkit.runs.open_failures import FailedRuns, Outcomes, find_repeats, open_entries, remember
 
 FILE = Path(".raftkit/last-failed-test.json")
@@ -75,6 +75,7 @@ def still_open() -> str:
         pytest.param("A1- A2+", "A1+", EDITED | {"mode": RACE}, "", id="edit-and-more-options"),
         pytest.param("A1-", "A1+ A2+", EDITED | {"mode": LAB}, "A1", id="edit-and-fewer-oracles"),
         pytest.param("A1-", "A1+ A2+", EDITED | {"mode": RunMode(calm=True)}, "A1", id="edit-and-calm"),
+        pytest.param("A1-", "A1+", EDITED | {"mode": RunMode(disk=DiskModel.KILL)}, "A1", id="milder-disk"),
         pytest.param("A1-", "A1+", EDITED | {"mode": RunMode(holds_calls=False)}, "A1", id="no-held-calls"),
         pytest.param("A1-", "A1+", EDITED | {"mode": RunMode(replace_persister=True)}, "A1", id="persister"),
         pytest.param("A1-", "A2s", EDITED, "A1", id="edit-and-a-skip"),

@@ -148,8 +148,8 @@ def _cut(value: Any, depth: int = 4) -> Any:
 def _repeat(command: str, recipe: Any) -> dict[str, str]:
     """Return the command that repeats a stored run, and what it needs, if anything."""
     match upgrade_recipe(recipe):
-        case {"mode": {"schedule": int(version)}}:
-            repeat, *needs = repeat_lines(upgrade_command(command), version)
+        case {"mode": {"schedule": int(version)}} as upgraded:
+            repeat, *needs = repeat_lines(upgrade_command(command, upgraded), version)
         case _:
             repeat, needs = command, []
     shown = {"repeat": rename_tests(repeat)}

@@ -14,7 +14,7 @@ from dataclasses import astuple, replace
 
 import msgspec
 
-from raftkit.model import OracleSet, RunMode, Verdict
+from raftkit.model import DiskModel, OracleSet, RunMode, Verdict
 from raftkit.runs.open_failures._entries import FailedRuns, Run
 from raftkit.runs.options import mode_options
 
@@ -146,6 +146,7 @@ def _has_options_of(entry: FailedRuns, command: FailedRuns) -> bool:
     before, now = entry.mode, command.mode
     is_milder = (
         now.oracles not in (before.oracles, OracleSet.ALL)
+        or (now.disk is DiskModel.KILL and before.disk is not DiskModel.KILL)
         or (now.calm and not before.calm)
         or (before.holds_calls and not now.holds_calls)
         or (now.replace_persister and not before.replace_persister)

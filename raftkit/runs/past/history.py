@@ -77,7 +77,7 @@ class TestReport(msgspec.Struct):
     @property
     def repeat(self) -> str:
         """The command that runs its seed with this raftkit, from the current folder."""
-        return command_from_here(upgrade_command(self.stored_repeat), self.started_in)
+        return command_from_here(upgrade_command(self.stored_repeat, self.recipe_json), self.started_in)
 
     @property
     def failure(self) -> Failure | None:
