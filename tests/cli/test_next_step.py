@@ -16,7 +16,7 @@ from raftkit.commands.stress.command import tested_chaos as chaos_test
 from raftkit.commands.stress.next_step import next_step as after_stress
 from raftkit.commands.test.next_step import next_step as after_test
 from raftkit.commands.test.options import Options
-from raftkit.model import SECOND, USUAL_MODE, Clock, DiskModel, Limits, RunMode
+from raftkit.model import SECOND, USUAL_MODE, Clock, Limits, RunMode
 from raftkit.model.harshness import Harshness
 from raftkit.runner.gotest import Package
 from raftkit.runner.repeating.tested_source import Implementation
@@ -82,34 +82,6 @@ def test_after_stress_and_chaos(tested: list[str] | ChaosOptions, mode: RunMode,
     versions = (load_implementation("reference"),)
     asked = BatchSpec(versions=versions, tests=tests, seeds=Seeds(), limits=Limits(), mode=mode)
     assert command_of(after_stress(asked, 300)) == command
-
-
-@pytest.mark.parametrize(
-    ("implementation", "disk", "suggests_power"),
-    [
-        ("skeleton_adapter", DiskModel.KILL, True),
-        ("skeleton_adapter", DiskModel.POSIX, False),
-        ("reference", DiskModel.KILL, False),
-    ],
-)
-def test_power_losses_follow_the_tests_of_files(
-    implementation: str, disk: DiskModel, suggests_power: bool
-) -> None:
-    mode, versions = replace(USUAL_MODE, disk=disk), (load_implementation(implementation),)
-    options = Options(names=["disk"], implementation=None, seeds=[7], limits=Limits(), jobs=1, mode=mode)
-    tests = name_tests(find_tests(["disk"], suites_dir=suites_dir()))
-    spec = BatchSpec(versions=versions, tests=tests, seeds=Seeds(), limits=Limits(), mode=mode)
-    for line in (after_test(options, implementation, has_disk_tests=True), after_stress(spec, 300)):
-        assert (f"disk --impl {implementation} --disk=power" in command_of(line)) == suggests_power
-
-
-@pytest.mark.slow
-def test_a_pass_of_a_test_of_files_suggests_power_losses(
-    raftkit, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.chdir(tmp_path)
-    done = raftkit("test", "TestAllServersDisk", "--impl", "skeleton_adapter", "-j", "1")
-    assert command_of(done.stdout.splitlines()[-2]).endswith("--disk=power")
 
 
 @pytest.mark.parametrize(

@@ -5,10 +5,9 @@ from dataclasses import replace
 from raftkit.contract import edition_of, locate
 from raftkit.contract.languages import Ability
 from raftkit.errors import RaftkitError
-from raftkit.model import DISK, DiskModel, Limits
+from raftkit.model import Limits
 from raftkit.report.reported_result import A_WHILE, next_line
 from raftkit.runner.setup.left_out import can_seek_races
-from raftkit.runs.batch.plan.offered_parts import lacks_power_losses
 from raftkit.runs.batch.plan.spec import BatchSpec
 from raftkit.runs.batch.plan.subjects import selection_of
 from raftkit.runs.options import run_options
@@ -38,9 +37,6 @@ def next_step(spec: BatchSpec, runs: int) -> str:
             return next_line("try a fault at each message", ["explore", *impl])
         return next_line("try more scenarios", ["chaos", *chaos.arguments(), *same, *more_seeds])
     names = selection_of(spec.tests)
-    if any(test.part == DISK for test in spec.tests) and lacks_power_losses(version.spec, mode):
-        with_power = run_options(spec.limits, replace(mode, disk=DiskModel.POWER))
-        return next_line("test power loss", ["stress", *names, *impl, *with_power, *A_WHILE])
     if any(test.part == last_part for test in spec.tests):
         limits = replace(spec.limits, total_ns=Limits().total_ns)  # chaos has no such option
         return next_line("try random faults", ["chaos", *impl, *run_options(limits, mode), *A_WHILE])

@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from raftkit.course.names import service_part
-from raftkit.model import KV, STORM, Clock, DiskModel
+from raftkit.model import KV, STORM, Clock
 from raftkit.report.reported_result import A_WHILE, next_line
 from raftkit.support.option_values import seeds_text
 
@@ -15,19 +15,13 @@ if TYPE_CHECKING:
     from raftkit.suite import Test
 
 
-def next_step(options: Options, implementation: str, *, has_disk_tests: bool = False) -> str:
-    """Return the line with that command: storms that were left out, power losses, Go's races, or else many seeds.
-
-    ``has_disk_tests`` says whether the run had tests of the suite ``disk``.
-    """
+def next_step(options: Options, implementation: str) -> str:
+    """Return the line with that command: storms that were left out, Go's races, or else many seeds."""
     from raftkit.runs.options import run_options
 
     if line := _service_left_out(options) or _storms_left_out(options, implementation):
         return line
     same = [*options.names, *options.filter_options, "--impl", implementation]
-    if has_disk_tests and _lacks_power_losses(options, implementation):
-        with_power = run_options(options.limits, replace(options.mode, disk=DiskModel.POWER))
-        return next_line("test power loss", ["test", *same, *with_power])
     if _lacks_races(options, implementation):
         with_races = run_options(options.limits, replace(options.mode, race=True))
         return next_line("look for data races", ["test", *same, *with_races])
@@ -37,12 +31,6 @@ def next_step(options: Options, implementation: str, *, has_disk_tests: bool = F
     return next_line(
         "try many seeds", ["stress", *same, *run_options(options.limits, options.mode), *A_WHILE]
     )
-
-
-def _lacks_power_losses(options: Options, implementation: str) -> bool:
-    from raftkit.runs.batch.plan.offered_parts import lacks_power_losses  # most runs need nothing of batches
-
-    return lacks_power_losses(implementation, options.mode)
 
 
 def _lacks_races(options: Options, implementation: str) -> bool:

@@ -10,7 +10,6 @@ from raftkit.commands.test.pytest_run import results_of, run_pytest
 from raftkit.commands.test.reporter import Reporter
 from raftkit.commands.test.selection import Selection, count_jobs, make_plan, select_tests
 from raftkit.contract import locate
-from raftkit.model import DISK
 from raftkit.pytest_plugin.handover import Handover
 from raftkit.report.screen.terminal import print_error
 from raftkit.runs.batch.workers.cores_and_signals import defer_interrupt, interrupt_on_signals
@@ -104,8 +103,7 @@ def _next_step(options: Options, selection: Selection) -> str:
         return ""  # the watch goes on with all tests by itself
     if options.repeat:
         return next_after_repeat("test", options.repeat)
-    has_disk_tests = any(test.part == DISK for test in selection.tests)
-    return next_step(options, selection.implementation, has_disk_tests=has_disk_tests)
+    return next_step(options, selection.implementation)
 
 
 def _show_refusal(reason: str, implementation: str) -> None:

@@ -9,7 +9,7 @@ from tempfile import TemporaryDirectory
 from raftkit.contract import locate
 from raftkit.contract.languages import Ability
 from raftkit.errors import ContractError
-from raftkit.model import DISK, MEMBERS, READS, DiskModel, OptionalParts, RunMode, Verdict
+from raftkit.model import DISK, MEMBERS, READS, OptionalParts, RunMode, Verdict
 from raftkit.report.screen.terminal import print_error
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
@@ -73,11 +73,6 @@ def tests_of_files(implementation: str) -> list[Test]:
         ):
             return find_tests([DISK], suites_dir=suites_dir())
     return []
-
-
-def lacks_power_losses(implementation: str, mode: RunMode) -> bool:
-    """Whether a Raft has files, and crashes in this mode lose nothing of them. A missing sync then goes unnoticed."""
-    return mode.disk is DiskModel.KILL and bool(tests_of_files(implementation))
 
 
 def _ask_a_server(spec: str, mode: RunMode) -> OptionalParts | None:
