@@ -93,7 +93,8 @@ def test_a_raft_that_never_syncs_is_told_so_and_passes_kill(run_skeleton: Run) -
         ),
     ],
 )
-@pytest.mark.sweep(by=["disk", lambda cause: cause == "failed_write"])  # a store with that mistake has passed
+# A store with the mistake "failed_write" has passed.
+@pytest.mark.sweep(by=[lambda disk: disk or "power", lambda cause: cause == "failed_write"])
 def test_a_mistake_is_proved(
     run_skeleton: Run, test: str, disk: str | None, edits: list[tuple[str, str]], cause: str, line: str
 ) -> None:

@@ -106,6 +106,6 @@ def test_no_getter_has_a_value_of_dotenv(new_adapter, tmp_path):
     (folder / ".env").write_text("TITLE=lead-walrus")
     lines = "".join(f"s{me}: python node.py {me} a:5000 b:5001 c:5002\n" for me in range(3))
     (folder / "Procfile").write_text(lines)
-    output = new_adapter(folder)
+    output = new_adapter(folder, 4)  # the user has to write the getter of the role
     assert "current_term" in output
     assert "walrus" not in output + (folder / "raftkit_adapter.py").read_text()
