@@ -8,6 +8,8 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
+from raftkit.trace.payloads import PICKLED
+
 LONGEST_PLAIN_LIST = 16
 """A short list may have one number for each server. A longer one may be an array of bytes."""
 DEEPEST = 4
@@ -26,6 +28,8 @@ def may_hold_entries(value: Any, name: object = "", depth: int = 0) -> bool:
         return True
     if str(name).lower() in _NAMES_OF_COMMANDS:
         return True  # whatever its value is: the command of a no-op is None
+    if name == PICKLED:
+        return True  # it may be a service's snapshot, which can consist of numbers and labels
     if type(value) is dict:
         return any(may_hold_entries(part, key, depth + 1) for key, part in value.items())
     if type(value) in (list, tuple):

@@ -25,7 +25,7 @@ class SentRequest(msgspec.Struct, frozen=True):
     def grown_lists(self, server: int) -> list[GrownList]:
         """Return the lists in the request that are longer now than when it was sent."""
         try:
-            now = _fields(self.request)
+            now = fields_of(self.request)
         except Exception:  # the implementation's class may raise anything on attribute access
             return []
         sent = msgspec.msgpack.decode(self.sent)
@@ -40,7 +40,7 @@ class SentRequest(msgspec.Struct, frozen=True):
         ]
 
 
-def _fields(request: Any) -> dict[Any, Any]:
+def fields_of(request: Any) -> dict[Any, Any]:
     """Return the fields of a request by name, bypassing the accessors of its class."""
     kind = type(request)
     if kind is dict:

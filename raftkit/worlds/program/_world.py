@@ -208,8 +208,9 @@ class ProgramWorld:
             case FailSave(after=after):
                 self._saves_left = after
             case DeliverRequest(source=source, method=method, args=args):
-                if message.numbers:
-                    args = msgspec.msgpack.encode(msgspec.msgpack.decode(args) | message.numbers)
+                # A request that is JSON text stays as it is. The reply then has the wrong term, and proves nothing.
+                if message.numbers and type(fields := msgspec.msgpack.decode(args)) is dict:
+                    args = msgspec.msgpack.encode(fields | message.numbers)
                 self._request = message
                 self._tell(
                     said.RequestEvent(time=self._time, source=source, method=method, args=msgspec.Raw(args))

@@ -80,7 +80,8 @@ func (p *packer) viewList(v reflect.Value, depth int) {
 			*p = append(*p, shown[numberSize:]...)
 			return
 		}
-		if len(data) > longestBytes {
+		mayBeJSON := len(data) > 0 && (data[0] == '{' || data[0] == '[') // the oracles read such a message
+		if len(data) > longestBytes && !mayBeJSON {
 			data = data[:longestBytes]
 		}
 		p.bytes(data)

@@ -26,18 +26,15 @@ the request, and last by the order. If a doubt remains, the trace shows the repl
 """
 
 from raftkit.worlds.inline.app.sockets._calls import is_from_socket
-from raftkit.worlds.inline.app.sockets._formats import LARGEST_MESSAGE, plain_data
 from raftkit.worlds.inline.app.sockets._host import SocketHost
 from raftkit.worlds.inline.app.sockets._modules import SOCKET_MODULES
 from raftkit.worlds.inline.app.sockets._select import SocketSelector
 from raftkit.worlds.inline.app.sockets._socket import resolve_host
 
 __all__ = [
-    "LARGEST_MESSAGE",
     "SOCKET_MODULES",
     "SocketHost",
     "SocketSelector",
     "is_from_socket",
-    "plain_data",
     "resolve_host",
 ]

@@ -46,7 +46,10 @@ class SocketMessage(NamedTuple):
 
 def undecoded_message(data: bytes) -> SocketMessage:
     """Return a message of an unknown format, of which the trace shows the beginning."""
-    return SocketMessage(APP_UNDECODED, "", None, data[:LONGEST_TEXT].decode(errors="backslashreplace"))
+    text = data[:LONGEST_TEXT].decode(errors="backslashreplace")
+    if len(data) > LONGEST_TEXT:
+        text += "…"
+    return SocketMessage(APP_UNDECODED, "", None, text)
 
 
 def read_message(label: str, value: Any) -> SocketMessage:
