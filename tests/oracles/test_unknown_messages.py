@@ -175,6 +175,93 @@ def test_commits_are_judged_again_after_an_assumption():
     assert outcome("commit_safety", history.apply(0, 2, 102)) == "CommittedWithoutMajority"
 
 
+STATUS = {"text": "S0: up, 3 peers (ok)"}
+
+
+def status_before_the_election(early=STATUS):
+    return call(History(), 0, 2, "note", **early).vote(0, 1, 1)
+
+
+def commit_after_a_status(history, late=STATUS, command=101):
+    """Only the leader is known to have the entry. The commit is correct if the status has brought it to server 2."""
+    if command is not None:
+        history.start(0, command, 1, 1)
+    history.send_append(0, 1, 1, (0, 0), [(1, command)])
+    return call(history, 0, 2, "note", **late).apply(0, 1, command)
+
+
+def unchanged_status():
+    return commit_after_a_status(status_before_the_election())
+
+
+def status_with_a_counter():
+    return commit_after_a_status(status_before_the_election({"text": "up (1)"}), {"text": "up (2)"})
+
+
+def status_that_the_trace_has_cut():
+    text = {"text": "up (ok)…"}
+    return commit_after_a_status(status_before_the_election(text), text)
+
+
+def status_and_no_known_election():
+    return commit_after_a_status(call(History(), 0, 2, "note", **STATUS))
+
+
+def status_and_a_no_op():
+    return commit_after_a_status(status_before_the_election(), command=None)
+
+
+def status_and_a_fetch():
+    history = status_before_the_election().start(0, 101, 1, 1)
+    history.send_append(0, 1, 1, (0, 0), [(1, 101)])
+    call(history, 0, 2, "note", **STATUS)
+    call(history, 2, 0, "pull", {"blob": b"101"})
+    return call(history, 2, 0, "stored", upto=1).apply(0, 1, 101)
+
+
+def same_reply_to_another_request():
+    history = call(History(), 2, 0, "pull", {"blob": b"ok"}, term=0).vote(0, 1, 1).start(0, 101, 1, 1)
+    history.send_append(0, 1, 1, (0, 0), [(1, 101)])
+    return call(history, 2, 0, "pull", {"blob": b"ok"}, term=1).apply(0, 1, 101)
+
+
+def payload_of_an_earlier_term(command):
+    history = History().vote(0, 1, 1).start(0, 101, 1, 1)
+    call(history, 0, 2, "push", blob=b"101").vote(0, 1, 2).start(0, command, 2, 2)
+    history.send_append(0, 1, 2, (0, 0), [(1, 101), (2, command)])
+    return call(history, 0, 2, "push", blob=b"101").apply(0, 2, command)
+
+
+@pytest.mark.parametrize(
+    ("history", "expected"),
+    [
+        (unchanged_status, "CommittedWithoutMajority"),
+        (status_with_a_counter, "skipped"),
+        (status_that_the_trace_has_cut, "skipped"),
+        (status_and_no_known_election, "skipped"),
+        (status_and_a_no_op, "skipped"),
+        (status_and_a_fetch, "skipped"),
+        (same_reply_to_another_request, "skipped"),
+    ],
+)
+def test_a_message_that_is_older_than_an_entry_does_not_carry_it(history, expected):
+    assert outcome("commit_safety", history()) == expected
+
+
+@pytest.mark.parametrize(("command", "expected"), [(101, "skipped"), (102, "CommittedWithoutMajority")])
+def test_an_old_message_may_carry_an_equal_command(command, expected):
+    assert outcome("commit_safety", payload_of_an_earlier_term(command)) == expected
+
+
+@pytest.mark.parametrize(
+    ("late", "expected"), [(STATUS, "AcknowledgedEntryLost"), ({"text": "(2)"}, "skipped")]
+)
+def test_a_message_that_is_older_than_an_entry_has_no_snapshot_of_it(late, expected):
+    history = call(History(), 0, 1, **STATUS).vote(0, 1, 1).start(0, 101, 1, 1)
+    call(history.append(0, 1, 1, (0, 0), [(1, 101)]), 0, 1, **late)
+    assert outcome("promises_kept", history.append(0, 1, 1, (1, 1), [(1, 102)], success=False)) == expected
+
+
 LABELS, DATA = {"sender": 0, "state": "leader"}, {"blob": b"\x01"}
 
 

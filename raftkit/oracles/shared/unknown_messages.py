@@ -10,6 +10,10 @@ An unread message is assumed to do the most that it can:
 - It tells its receiver everything that its sender knew, including what the sender had heard from others.
 - It brings any entry or snapshot if it has room for one. Otherwise it brings only an entry whose command is one of
   its numbers or labels.
+
+But a message cannot bring an entry if the very same message was sent before that entry existed. That excludes a status
+line that never changes. The trace shows when ``start`` returned, which may be after the entry was sent. So the time
+that counts is an earlier one: the first request for a vote in the entry's term.
 """
 
 from collections import defaultdict
@@ -37,6 +41,10 @@ READERS_OF_ENTRIES = (
 )
 """The oracles that miss something if entries travel in a message that raftkit cannot read."""
 _PLAIN_TYPES = (int, float, str)
+_LONGEST_COMPARED_BYTES = 2048
+"""A longer message always counts as new: the trace may have only the beginning of its bytes."""
+_MARKS_OF_GAPS = ("…", "cannot be shown")
+"""These stand for the parts of a message that the trace lacks."""
 
 
 class UnknownMessages:
@@ -46,7 +54,10 @@ class UnknownMessages:
         self._names: dict[str, None] = {}
         # By receiver and server: the latest time, in ns, as of which the receiver may know that server's state.
         self._heard: dict[int, dict[int, int]] = {}
-        self._got_data: set[int] = set()  # the receivers of messages that have room for entries
+        # By receiver, when the newest of its messages with room for entries was first sent, by any server.
+        self._newest_data_ns: dict[int, int] = {}
+        self._first_sent_ns: dict[str, int] = {}  # by the contents of such a message
+        self._election_ns: dict[int, int] = {}  # by term, the first request for a vote
         # The numbers and labels that each server has got.
         self._values: dict[int, set[Any]] = defaultdict(set)
         self._commands: dict[tuple[int, int], Any] = {}  # by index and term, from readable requests
@@ -59,6 +70,10 @@ class UnknownMessages:
     def on_started(self, event: Started) -> None:
         """Note a command that a leader has accepted."""
         self._started[event.term].append(event.command)
+
+    def on_vote_request(self, term: int, at_ns: int) -> None:
+        """Note that the election of a term has begun."""
+        self._election_ns.setdefault(term, at_ns)
 
     def on_new_entries(self, append: AppendRequest) -> None:
         """Note the entries that a leader sends for the first time, in a readable request."""
@@ -74,7 +89,10 @@ class UnknownMessages:
             self._pass_on(call.request, call.source, call.target)
         elif is_unknown(call):
             self._pass_on(call.request, call.source, call.target)
-            self._note_contents(call.target, call.request.args, has_data=may_hide_entries(call))
+            if may_hide_entries(call):
+                self._note_data(call.target, call.request)
+            else:
+                self._values[call.target].update(plain_values(call.request.args))
 
     def on_answered(self, call: Call, reply: RpcReplied) -> None:
         """Take a reply that has reached the caller."""
@@ -86,7 +104,10 @@ class UnknownMessages:
             is_unread = is_unknown(call)
         if is_unread:
             self._pass_on(reply, call.target, call.source)
-            self._note_contents(call.source, reply.reply, has_data=may_hold_entries(reply.reply))
+            if may_hold_entries(reply.reply):
+                self._note_data(call.source, call.request, reply)
+            else:
+                self._values[call.source].update(plain_values(reply.reply))
 
     def _pass_on(self, message: RpcSent | RpcReplied, sender: int, receiver: int) -> None:
         """Let the receiver of a message know what its sender knows."""
@@ -98,11 +119,18 @@ class UnknownMessages:
         for server, at_ns in passed_on.items():
             heard[server] = max(at_ns, heard.get(server, at_ns))
 
-    def _note_contents(self, receiver: int, content: Any, *, has_data: bool) -> None:
-        if has_data:
-            self._got_data.add(receiver)
-        else:
-            self._values[receiver].update(plain_values(content))
+    def _note_data(self, receiver: int, request: RpcSent, reply: RpcReplied | None = None) -> None:
+        """Note a request or a reply that has room for entries.
+
+        A reply is compared together with its request, which may name the index and the term of the entry.
+        """
+        message = reply or request
+        first_sent_ns = message.at_ns
+        if max(request.bytes, message.bytes) <= _LONGEST_COMPARED_BYTES:
+            contents = repr((request.method, request.args, reply and reply.reply, message.bytes))
+            if not any(mark in contents for mark in _MARKS_OF_GAPS):
+                first_sent_ns = self._first_sent_ns.setdefault(contents, first_sent_ns)
+        self._newest_data_ns[receiver] = max(first_sent_ns, self._newest_data_ns.get(receiver, 0))
 
     # -- questions -----------------------------------------------------------------
 
@@ -112,25 +140,39 @@ class UnknownMessages:
 
     def has_got_data(self, server: int) -> bool:
         """Return whether a server has got an unread message with room for entries or a snapshot."""
-        return server in self._got_data
+        return server in self._newest_data_ns
 
     def may_have_brought(self, server: int, index: int, term: int) -> bool:
         """Return whether an unread message may have brought a server this entry."""
-        if server in self._got_data:
-            return True
         values = self._values.get(server)
-        if not values:
+        if not values and not self.has_got_data(server):
             return False
         if not self._has_read_entries:
-            return (
-                True  # this Raft may send all entries in its own way, and a no-op has no command to look for
-            )
+            # This Raft may send all entries in its own way, and a no-op has no command to look for.
+            return True
         if (index, term) in self._commands:
             commands = [self._commands[index, term]]
         else:
             commands = self._started.get(term, [])
+        if self.has_got_data(server) and self._may_exist_at(self._newest_data_ns[server], term, commands):
+            return True
+        if not values:
+            return False
         # A command that is a record may have been sent field by field.
         return any(type(command) not in _PLAIN_TYPES or command in values for command in commands)
+
+    def _may_exist_at(self, at_ns: int, term: int, commands: list[Any]) -> bool:
+        """Return whether an entry of this term, or any entry with one of these commands, may have existed at a time."""
+        # A term without a known election, such as that of a fixed first leader, may have begun at any time.
+        if self._election_ns.get(term, 0) <= at_ns:
+            return True
+        for command in commands:
+            if command not in self._started.get(term, []):
+                return True  # the Raft has made it, as a no-op, so it may be the same in every term
+            for other_term, started in self._started.items():
+                if self._election_ns.get(other_term, 0) <= at_ns and command in started:
+                    return True
+        return False
 
     # -- assumptions ---------------------------------------------------------------
 
