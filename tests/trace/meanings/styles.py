@@ -1,4 +1,4 @@
-"""Rewrites the reference, or a mutant of it, in a coding style: other names, nested records, extra RPCs and prints.
+"""Rewrites the reference, or a mutant of it, in a coding style: other names, records, encodings, extra RPCs, prints.
 
 None of this changes what the Raft decides, so a bug stays a bug, and a correct Raft stays correct.
 """
@@ -38,8 +38,17 @@ EXTRA_RPCS = {
     "numbers": '{"sender": me, "count": count}',
     "labels": '{"header": {"node": f"node-{me}", "state": "alive"}, "load": [count % 7, 3, me]}',
     "bytes": '{"token": f"{me}/{count}".encode()}',
+    "status": """{"text": f"S{me}: up, it's fine (ok)"}""",
 }
-"""What an unrelated RPC has in its request and in its reply. Only bytes have room for entries."""
+"""What an unrelated RPC has in its request and in its reply. Only the last two have room for entries."""
+ENCODINGS = {
+    "none": None,
+    "json": ("as_json(message)", "from_json(sent)"),
+    "pickle": ("pickle.dumps(message)", "pickle.loads(sent)"),
+    "json in a field": ('{"body": as_json(message).encode()}', 'from_json(sent["body"])'),
+    "pickle in a field": ("SimpleNamespace(body=pickle.dumps(message))", "pickle.loads(sent.body)"),
+}
+"""How a Raft encodes each of its messages itself, and how it decodes them."""
 PRE_VOTES = ("none", "with a term", "without a term", "flag", "type")
 PRINTS = (0, 40)
 
@@ -69,6 +78,59 @@ class Raft(WithoutPings):
     def ping(self, message):
         me, count = self.pings_as, 0
         return {message}
+"""
+
+ENCODING = """
+
+import base64
+import json
+import pickle
+
+WithoutEncoding = Raft
+
+
+def as_json(message):
+    return json.dumps(message, default=lambda data: "base64:" + base64.b64encode(data).decode())
+
+
+def with_bytes(record):
+    encoded = [name for name, value in record.items() if str(value).startswith("base64:")]
+    return record | {{name: base64.b64decode(record[name].removeprefix("base64:")) for name in encoded}}
+
+
+def from_json(text):
+    return json.loads(text, object_hook=with_bytes)
+
+
+def encode(message):
+    return {0}
+
+
+def decode(sent):
+    return {1}
+
+
+class Encodes:
+    def __init__(self, peer):
+        self.peer = peer
+
+    def call(self, method, args):
+        reply = self.peer.call(method, encode(args))
+        return None if reply is None else decode(reply)
+
+
+class Raft(WithoutEncoding):
+    def __init__(self, peers, me, persister, apply_ch):
+        super().__init__([Encodes(peer) for peer in peers], me, persister, apply_ch)
+
+
+def decoding(handler):
+    return lambda self, sent: encode(handler(self, decode(sent)))
+
+
+for name in [*HANDLERS, "request_pre_vote"]:
+    if hasattr(Raft, name):
+        setattr(Raft, name, decoding(getattr(Raft, name)))
 """
 
 PRE_VOTE = """
@@ -117,9 +179,12 @@ class Raft(WithoutPreVote):
         return pack(SHAPES["request_vote"][3], RequestVoteReply(self.current_term, True))
 
 
+pre_vote_handler = Raft.request_pre_vote
+
+
 def handle_vote(self, message):
     is_pre_vote = message.pop("is_pre_vote", False) or message.pop("vote_type", 2) == 1
-    return self.request_pre_vote(message) if is_pre_vote else vote_handler(self, message)
+    return pre_vote_handler(self, message) if is_pre_vote else vote_handler(self, message)
 
 
 setattr(Raft, VOTE_METHOD, handle_vote)
@@ -145,11 +210,14 @@ class Style:
     extra_rpc: str = "none"
     pre_vote: str = "none"
     prints: int = 0
+    encoding: str = "none"
 
     def __str__(self):
         words = (
             f"{self.names}-{self.nesting}-rpc {self.extra_rpc}-prevote {self.pre_vote}-{self.prints} prints"
         )
+        if self.encoding != "none":
+            words += f"-{self.encoding}"
         return words.replace(" ", "_")
 
     @property
@@ -172,7 +240,7 @@ def draw_styles(seed, count):
     """Return random styles. Each choice of each trait is in one of them, if there are at least five."""
     rng = random.Random(seed)
     columns = []
-    for choices in (NAMES, NESTINGS, EXTRA_RPCS, PRE_VOTES, PRINTS):
+    for choices in (NAMES, NESTINGS, EXTRA_RPCS, PRE_VOTES, PRINTS, ENCODINGS):
         column = (list(choices) * count)[:count]
         rng.shuffle(column)
         columns.append(column)
@@ -193,6 +261,8 @@ def write(folder, style, mutant="reference"):
         source += PRE_VOTE.format(
             style=style.pre_vote, method=shape.methods.get("request_vote", "request_vote")
         )
+    if style.encoding != "none":
+        source += ENCODING.format(*ENCODINGS[style.encoding])
     if style.extra_rpc != "none":
         source += extra_rpc(style.extra_rpc)
     if style.prints:

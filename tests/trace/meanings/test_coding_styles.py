@@ -141,3 +141,46 @@ def test_a_mutant_fails_or_the_last_line_has_the_skipped_check(tmp_path, mutant,
 def test_ordinary_styles_do_not_hide_the_bug_of_figure_8(tmp_path, style):
     file = write(tmp_path, style, "commits_old_terms_by_counting")
     assert run(file, "TestFigure82C").reason.startswith("CommittedOldTerm")
+
+
+OPAQUE_STYLES = [Style(encoding="json"), Style(encoding="pickle"), Style(extra_rpc="status")]
+WRAPPED_STYLES = [
+    pytest.param(Style(encoding=encoding), marks=pytest.mark.nightly)
+    for encoding in ("json in a field", "pickle in a field")
+]
+KINDS = {
+    "does_not_save_its_vote": ("AnsweredBeforeSaving", "VoteNotSaved"),
+    "commits_alone": ("CommittedWithoutMajority",),
+    "commits_old_terms_by_counting": ("CommittedOldTerm",),
+}
+
+
+@pytest.mark.parametrize("style", OPAQUE_STYLES + WRAPPED_STYLES, ids=str)
+@pytest.mark.parametrize("mutant", KINDS)
+def test_text_and_bytes_hide_no_bug(tmp_path, mutant, style):
+    result = run(write(tmp_path, style, mutant), MUTANTS[mutant])
+    assert result.verdict is Verdict.FAILED
+    assert result.failure.kind in KINDS[mutant]
+
+
+@pytest.mark.parametrize("style", OPAQUE_STYLES + WRAPPED_STYLES, ids=str)
+def test_text_and_bytes_cost_the_correct_raft_no_check(tmp_path, style):
+    result = run(write(tmp_path, style), "TestPersist12C")
+    assert (result.verdict, result.not_judged) == (Verdict.PASSED, ())
+
+
+@pytest.mark.parametrize("style", OPAQUE_STYLES + WRAPPED_STYLES, ids=str)
+def test_a_clone_is_asked_in_the_encoding_of_its_raft(tmp_path, style):
+    result = run(write(tmp_path, style, "does_not_save_what_it_is_sent"), "TestPersist32C")
+    assert result.failure.kind == "AnsweredBeforeSaving"
+    assert result.failure.witness
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("style", OPAQUE_STYLES, ids=str)
+def test_stress_finds_nothing_in_the_correct_raft(tmp_path, style):
+    file = write(tmp_path, style)
+    done = run_raftkit("stress", "TestPersist12C", "-n", "10", "--impl", file, "-j", "1", cwd=tmp_path)
+    assert done.returncode == 0, done.stdout
+    assert "no findings" in done.stdout
+    assert "skipped" not in done.stdout
