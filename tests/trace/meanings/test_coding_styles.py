@@ -79,6 +79,8 @@ MUTANTS = {
     "votes_twice": "TestManyElections2A",
 }
 """The mutants of the reference that an oracle of messages convicts, each with a test in which it does."""
+COSTLY_MUTANT = "answers_heartbeats_before_it_has_saved"
+"""In some styles, its bug needs more seeds than the gate has time for."""
 
 
 @cache
@@ -108,7 +110,10 @@ def test_the_correct_raft_passes_with_every_check(tmp_path, style):
 
 @pytest.mark.sweep(by=["style", lambda mutant: mutant.split("_")[0] if mutant.startswith("co") else ""])
 @pytest.mark.parametrize("style", STYLES, ids=str)
-@pytest.mark.parametrize("mutant", MUTANTS)
+@pytest.mark.parametrize(
+    "mutant",
+    [pytest.param(name, marks=pytest.mark.nightly) if name == COSTLY_MUTANT else name for name in MUTANTS],
+)
 def test_a_mutant_fails_or_the_last_line_has_the_skipped_check(tmp_path, mutant, style, record_property):
     file, test = write(tmp_path, style, mutant), MUTANTS[mutant]
     for seed in range(1, MOST_SEEDS + 1):
