@@ -146,10 +146,20 @@ def test_a_save_during_the_checks_does_not_pass_for_a_clean_check(tmp_path):
     )
 
 
+LOWERS_TERM = "                if dropped: self.current_term -= 1; self._save(); self.current_term += 1\n"
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize(("options", "code"), [((), 0), (("--fail-on-warnings",), 1)])
+def test_a_step_that_only_the_fields_show_fails_only_on_request(tmp_path, options, code):
+    (tmp_path / "raft.py").write_text(SOUND.replace(CUTS, LOWERS_TERM + CUTS))
+    done, report = run(tmp_path, "test", TEST, "--seed", "1", "--oracles", "all", *options)
+    assert (done.returncode, [each["confirmed"] for each in report["findings"]]) == (code, [False])
+
+
 @pytest.mark.nightly
 def test_two_mistakes_in_one_run_are_two_findings(tmp_path):
-    lowers_term = "                if dropped: self.current_term -= 1; self._save(); self.current_term += 1\n"
-    (tmp_path / "raft.py").write_text(WRONG.replace(CUTS, lowers_term + CUTS))
+    (tmp_path / "raft.py").write_text(WRONG.replace(CUTS, LOWERS_TERM + CUTS))
     _, report = run(tmp_path, "test", TEST, "--seed", "1", "--oracles", "all")
     assert sorted(lines_of(report)) == [LINE, WRONG[: WRONG.index(CUTS)].count("\n") + 1]
 

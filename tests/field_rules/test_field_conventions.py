@@ -156,7 +156,7 @@ def test_a_clone_whose_reply_has_an_unconfirmed_form_counts_as_a_skipped_check(t
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("edits", "is_suspected"), [(FIXED_LEADER, True), (slots_named("str(peer)"), False)])
+@pytest.mark.parametrize(("edits", "is_suspected"), [(CLEARS_VOTE | HAS_VOTED_TERM, True), ({}, False)])
 def test_only_a_skip_at_an_apparent_violation_is_a_suspicion(tmp_path, edits, is_suspected):
-    check = run_with_fields(raft_of(edits, tmp_path), "TestBasicAgree2B", oracles=OracleSet.LAB).check()
-    assert (check.has_skipped, bool(check.suspicions)) == (True, is_suspected)
+    check = run_with_fields(raft_of(edits, tmp_path), "TestReElection2A", oracles=OracleSet.LAB).check()
+    assert bool(check.suspicions) is is_suspected

@@ -154,7 +154,7 @@ def test_kill_meets_a_busy_server_and_an_earlier_request_its_successor(lab, tmp_
 def test_a_hunt_names_the_save_after_which_a_crash_does_harm(lab, tmp_path):
     done, report = gotest(tmp_path, "TestWithSnapshot", "--impl", lab, "--seed", "1", "-n", "10", "--calm")
     (finding,) = report["findings"]
-    assert (done.returncode, finding["test"]) == (0, "TestCrashAfterEachSnapshot")
+    assert (done.returncode, finding["test"]) == (1, "TestCrashAfterEachSnapshot")
     assert "(called at snapshot.go:26)" in finding["failure"]["crash"]
     assert "crashed after the save" in run_raftkit("why", cwd=tmp_path).stdout
     assert run_raftkit("replay", cwd=tmp_path).returncode == 0

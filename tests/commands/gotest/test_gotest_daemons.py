@@ -61,7 +61,8 @@ def test_in_virtual_time_servers_share_a_process_and_a_seed_repeats_a_run(tmp_pa
     program = Path(lab, "src/main/raft1d.go")
     program.write_text(f"//go:build ignore\n// +build ignore\n\n{program.read_text()}")
     done = gotest(tmp_path, "TestKill3A", "--impl", lab, "--seed", "1")
-    assert done.returncode == 0, done.stdout + done.stderr
+    # This lab lacks the package for sockets, which raftkit replaces.
+    assert "1 passed, 0 failed, go test would refuse the lab" in done.stdout, done.stdout + done.stderr
     assert "the servers share one process" in done.stdout
 
     again = results(tmp_path, "--impl", lab, "--seed", "1")

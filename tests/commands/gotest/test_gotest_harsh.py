@@ -147,7 +147,7 @@ def test_a_seed_that_fails_without_pauses_fails(package):
 def test_a_hunt_finds_what_only_slow_places_show_even_without_a_raft(package):
     done, _ = run(package, "gotest", "TestEndsRuntimePanic", "TestEndsOwnPanic", "-n", "10", "--seed", "1")
     (finding,) = json.loads((package / "report.json").read_text())["findings"]
-    assert (done.returncode, finding["test"], finding["slow_places"]) == (0, "TestEndsRuntimePanic", True)
+    assert (done.returncode, finding["test"], finding["slow_places"]) == (1, "TestEndsRuntimePanic", True)
 
 
 @pytest.mark.slow

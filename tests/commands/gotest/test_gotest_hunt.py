@@ -24,6 +24,7 @@ from raftkit.runs.batch.tally.progress import RunProgress
 from raftkit.runs.batch.views.live_page import LivePage
 from raftkit.runs.batch.views.reporters import PageReporter
 from raftkit.runs.gotest.further_worker import finding_beside_steps
+from raftkit.runs.past.text import failure_in
 
 HUNT = ("TestUnreliableAgree2C", "--seed", "1", "-n", "10")
 FIRST_CHECKED = 4
@@ -155,6 +156,8 @@ def test_the_page_shows_a_finding(lab, hunt, monkeypatch, tmp_path):
     monkeypatch.setattr(LivePage, "show", lambda _, state: states.append(state))
     progress = RunProgress(folder, load_spec(folder), 1)
     progress.resume()
+    for run in progress.findings.first_runs:
+        progress.findings.note_repeat(run, failure_in(folder / run.entry.folder))
     with closing(PageReporter()) as reporter:
         reporter.finish(progress)
     (state,) = states

@@ -58,7 +58,8 @@ def test_required_modules_are_found(place: str, tmp_path: Path, monkeypatch: pyt
         go_mod += f"\nreplace (\n\t{CHECKER} => ../checker\n\t{HELPER} => ../helper\n)\n"
     (source / "go.mod").write_text(go_mod)
     done = gotest(lab, "2A", "--seed", "1")
-    assert done.returncode == 0, done.stdout + done.stderr
+    # Go itself would also want their checksums, or the list of what is in vendor/.
+    assert "1 passed, 0 failed, go test would refuse the lab" in done.stdout, done.stdout + done.stderr
     assert "... Passed --   1.0" in done.stdout
 
 

@@ -134,7 +134,7 @@ def hunt(folder, lab, test, *options):
 def test_a_hunt_holds_a_call_before_its_arguments_are_encoded(lab, tmp_path):
     done, report = hunt(tmp_path, lab, "TestShares")
     (finding,) = report["findings"]
-    assert (done.returncode, finding["condition"], finding["slow_places"]) == (0, "held-calls", False)
+    assert (done.returncode, finding["condition"], finding["slow_places"]) == (1, "held-calls", False)
     assert (
         "before an RPC's arguments were serialized at mistakes.go:14" in finding["failure"]["pause"]["text"]
     )

@@ -96,3 +96,21 @@ def test_the_trace_of_a_finding_ends_soon_after_its_step(tmp_path):
     assert seconds_after_step(finding) < 1.1
     assert "\nREPEATED" in run_raftkit("replay", "hunt", cwd=lab).stdout
     assert "The recording ends at" in run_raftkit("why", "hunt", "--field", "votedFor", cwd=lab).stdout
+
+
+@pytest.mark.nightly
+def test_a_step_without_evidence_fails_no_checked_run_and_stays_open(tmp_path):
+    lab = shutil.copytree(LAB, tmp_path / "lab")
+    lowers_term = "rf.currentTerm--\nrf.persist()\nrf.currentTerm++\nrf.persist()"
+    edit(lab, "raft/election.go", "rf.role = leader", f"rf.role = leader\n{lowers_term}")
+
+    def ending(*options):
+        done = run_raftkit("gotest", *options, "-j", "1", "--json", "r.json", cwd=lab, timeout=600)
+        report = json.loads((lab / "r.json").read_text())
+        return done.returncode, report["counts"]["failed"], [each["confirmed"] for each in report["findings"]]
+
+    checked = ("TestInitialElection2A", "--oracles", "all", "--seed", "1")
+    assert ending(*checked) == (0, 0, [False])
+    assert ending("--last-failed") == (0, 0, [False])
+    assert ending("--last-failed") == (0, 0, [False])
+    assert ending(*checked, "--fail-on-warnings") == (1, 0, [False])

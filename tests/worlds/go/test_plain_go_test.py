@@ -146,7 +146,7 @@ def test_go_quotes_no_file_outside_an_isolated_lab(remarks_on):
 
 
 @pytest.mark.nightly
-def test_each_command_ends_with_the_remark_and_fails_only_on_request(tmp_path):
+def test_each_command_ends_with_the_remark_and_only_gotest_fails_by_itself(tmp_path):
     lab = copy_lab(tmp_path)
     (lab / "src/raft/new.go").write_text("package raft\nvar anything any\n")
     one_run = ("TestInitialElection2A", "--seed", "1", "-j", "1")
@@ -154,7 +154,8 @@ def test_each_command_ends_with_the_remark_and_fails_only_on_request(tmp_path):
     for command in (["test"], ["stress", "-n", "1"], ["gotest"], *isolated):
         done = run_raftkit(*command, *one_run, cwd=lab, timeout=600)
         last_screen = " ".join(" ".join(done.stdout.splitlines()[-24:]).split())
-        assert (done.returncode, "any requires go1.18" in last_screen) == (0, True), done.stdout
+        code = 1 if command == ["gotest"] else 0
+        assert (done.returncode, "any requires go1.18" in last_screen) == (code, True), done.stdout
     run_raftkit("test", *one_run, "--fail-on-warnings", "--json", "r.json", cwd=lab, timeout=600)
     (test,) = json.loads((lab / "r.json").read_text())["tests"]
     assert test["failure"]["kind"] == "GoTestRefuses"
