@@ -9,6 +9,7 @@ from history import History, show
 
 from raftkit.errors import RunFailed
 from raftkit.oracles import ORACLES
+from raftkit.oracles.shared.index_base import IndexBase
 from raftkit.oracles.shared.reign import Reign
 from raftkit.trace import Applied
 from raftkit.trace.messages import AppendRequest
@@ -42,6 +43,22 @@ def test_what_was_sent_before_is_no_news(later: AppendRequest, news: AppendReque
     assert reign.note(FIRST) == FIRST
     assert reign.note(later) == news
     assert reign.terms.items() >= set(enumerate((later.prev_term, *later.terms), later.prev_index))
+
+
+@pytest.mark.parametrize(("prev_term", "known_term"), [(0, 1), (2, 2)])
+def test_a_heartbeat_without_a_term_for_its_entry_says_nothing_of_the_log(prev_term, known_term) -> None:
+    reign = Reign(0)
+    reign.note(FIRST)
+    reign.note(message(2, prev_term))
+    assert reign.terms[2] == known_term
+
+
+@pytest.mark.parametrize(("candidates_log", "given"), [(0, 0), (1, 1)])
+def test_such_a_heartbeat_moves_the_first_index_only_if_no_log_was_empty(candidates_log, given) -> None:
+    numbering = IndexBase()
+    numbering.learn_of_candidate(candidates_log)
+    numbering.learn(message(1, 0), may_be_led=False)
+    assert numbering.given == given
 
 
 def test_a_command_of_another_type_is_news() -> None:

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 
+from raftkit.oracles.shared.reign import may_lack_prev_term
 from raftkit.trace import ServerCreated
 from raftkit.trace.messages import AppendRequest
 
@@ -77,6 +78,8 @@ class IndexBase:
         """
         if self.is_declared:
             return
+        if self._has_seen_empty_log and may_lack_prev_term(append):
+            return  # not all servers began with that entry
         if append.prev_index < 0:
             # In a later heartbeat, -1 may only say that there is nothing to check.
             if append.terms or not self.has_begun:

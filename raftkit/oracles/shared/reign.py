@@ -32,6 +32,8 @@ class Reign:
         """
         if not append.terms and self.terms.get(append.prev_index) == append.prev_term:
             return append
+        if may_lack_prev_term(append):
+            return append
         if append is self._latest:  # the same message, to the next follower
             return AppendRequest(append.term, append.last_index, append.last_term, (), (), append.commit)
         self._latest = append
@@ -63,6 +65,11 @@ class Reign:
         old_commands = self._last_commands[begin + 1 : begin + count]
         is_repeated = count and old_terms == terms[:count] and _are_same(old_commands, commands[1:count])
         return count if is_repeated else 0
+
+
+def may_lack_prev_term(append: AppendRequest) -> bool:
+    """Whether a heartbeat names an entry of a term without leaders. It may just have left that field unset."""
+    return not append.terms and append.prev_term <= 0 < append.prev_index
 
 
 def _are_same(some: list[Any], others: list[Any]) -> bool:
