@@ -144,6 +144,11 @@ class _Pickled:
         """A pickle has only the number of an enum's member, and no names for a named tuple. The loaded class has."""
         if self.fields or self.items:
             return self.fields or self.items
+        match self.module, self.name, self.args:  # protocol 2 has no instruction for bytes
+            case "_codecs", "encode", (str(text), "latin1"):
+                return text.encode("latin1", "replace")
+            case "__builtin__", "bytes", ():
+                return b""
         cls: Any = sys.modules.get(self.module)
         for name in self.name.split("."):
             cls = getattr(cls, "__dict__", {}).get(name)

@@ -10,7 +10,7 @@ import pytest
 from raftkit.cluster.network import NameTranslator
 from raftkit.trace import RpcSent, decode_for_display
 from raftkit.trace.calls import may_hold_entries, read_request
-from raftkit.trace.payloads import DEEPEST, LARGEST_MESSAGE, content_of
+from raftkit.trace.payloads import DEEPEST, LARGEST_MESSAGE, content_of, read_pickle
 from raftkit.worlds.inline._rpc_codec import view_of
 
 Entry = namedtuple("Entry", "term command")
@@ -68,6 +68,12 @@ def test_anything_else_stays_as_it_is(message):
     assert content_of(view(message)) == message
 
 
+@pytest.mark.parametrize("protocol", range(2, pickle.HIGHEST_PROTOCOL + 1))
+def test_bytes_are_bytes_in_each_protocol(protocol):
+    message = {"snapshot": b"\xffstate", "empty": b""}
+    assert read_pickle(pickle.dumps(message, protocol), may_be_cut=False).value == message
+
+
 def test_the_harness_reads_no_pickle():
     assert content_of(pickle.dumps(APPEND)) == pickle.dumps(APPEND)
 
@@ -81,7 +87,10 @@ def test_a_world_runs_no_pickle(tmp_path):
     assert not (tmp_path / "made").exists()
 
 
-@pytest.mark.parametrize(("snapshot", "index"), [("c3RhdGU=", 4), ("", None)])
-def test_a_snapshot_in_front_of_the_entries_may_be_base64(snapshot, index):
+@pytest.mark.parametrize(
+    ("snapshot", "index"),
+    [("c3RhdGU=", 4), ({"data": "c3RhdGU="}, 4), ([115, 116], 4), ("", None), ([], None)],
+)
+def test_a_snapshot_in_front_of_the_entries_may_be_text_or_numbers(snapshot, index):
     args = APPEND | {"snapshot": snapshot, "last_included_index": 4}
     assert read_request(RpcSent(0, 1, 0, 1, "append_entries", 10, args)).snapshot_index == index

@@ -66,6 +66,9 @@ def test_the_translator_knows_whether_it_has_renamed_a_term(key, is_renamed):
     [
         ({"CurrTerm": 1, "LastEntryIndex": 1}, {"CurrTerm": 5, "LastEntryIndex": 7}),
         pytest.param({"CurrTerm": 1, "LastLog": {"Index": 1}}, None, id="inside-a-record"),
+        pytest.param(
+            {"CurrTerm": 1, "LastEntryIndex": 1} | {f"x{n}": 0 for n in range(99)}, None, id="too-many-fields"
+        ),
     ],
 )
 def test_the_numbers_for_a_clone_are_translated_back(args, own_numbers):
