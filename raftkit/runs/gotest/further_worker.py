@@ -10,6 +10,7 @@ import msgspec
 
 from raftkit.model import WRONG_STEP, RunMode, Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runner.explaining.safety_violations import is_safety_violation
 from raftkit.runner.gotest.check_names import all_checks
 from raftkit.runner.gotest.deciding_run import SeedRuns
 from raftkit.runner.gotest.harsh import may_be_deadlocked
@@ -149,7 +150,8 @@ class FurtherRunWorker:
         check = short.check
         has_stalled = check is not None and bool(check.stall)
         if has_stalled or may_be_deadlocked(short.output, self.tests.package.root):
-            return uncut_runs.decide() if patience.follows_hang else _without_findings(short)
+            is_followed = patience.follows_hang or _has_evidence(short)
+            return uncut_runs.decide() if is_followed else _without_findings(short)
         has_finding = short.failure is not None or (check is not None and bool(check.wrong_steps))
         return uncut_runs.decide() if has_finding else short
 
@@ -166,6 +168,11 @@ def _not_made(further_run: FurtherRun, change: SourceChanged) -> CheckedRun:
             return left_out(str(change), REFUSED_VOTES)
     skipped = tuple(sorted(all_checks()))
     return CheckedRun(has_oracles=False, blind_spot=str(change), skipped_checks=skipped)
+
+
+def _has_evidence(run: GoTestRun) -> bool:
+    steps = run.check.wrong_steps if run.check else ()
+    return any(map(is_safety_violation, (run.failure, *steps)))
 
 
 def _without_findings(run: GoTestRun) -> GoTestRun:
@@ -194,11 +201,13 @@ def finding_beside_steps(run: GoTestRun) -> FailureSignature | None:
 
     After a wrong step, a complaint or a panic is most likely its harm: a follower has deleted an entry, and then
     rightly refuses the next ones. An oracle's objection stays, and joins the step's finding if it has the same line.
+    So does a failure that has the evidence which the steps lack.
     """
     if run.ending is None or run.failure is None or run.failure.kind == WRONG_STEP:
         return None
     is_of_oracle = run.failure.any_evidence.rule_broken_ns is not None
-    has_wrong_step = run.check is not None and bool(run.check.wrong_steps)
-    if has_wrong_step and not is_of_oracle:
+    steps = run.check.wrong_steps if run.check else ()
+    has_only_evidence = is_safety_violation(run.failure) and not any(map(is_safety_violation, steps))
+    if steps and not (is_of_oracle or has_only_evidence):
         return None
     return run.ending.signature(run.ended.lab_ns)

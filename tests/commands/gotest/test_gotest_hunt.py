@@ -4,6 +4,7 @@ import json
 import shlex
 import shutil
 from contextlib import closing
+from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
@@ -60,6 +61,8 @@ STEP = Failure(kind=WRONG_STEP, summary="", variant="entry_deleted", evidence=Ev
         (Failure(kind="TestFailed", summary=""), (STEP,), False),
         (Failure(kind="VotedTwice", summary="", evidence=Evidence(rule_broken_ns=2)), (STEP,), True),
         (STEP, (STEP,), False),
+        (Failure(kind="TestFailed", summary="apply error"), (STEP,), True),
+        (Failure(kind="TestFailed", summary="apply error"), (replace(STEP, witness="a clone"),), False),
     ],
 )
 def test_the_harm_of_a_wrong_step_is_no_second_finding(failure, steps, is_finding):
