@@ -23,7 +23,7 @@ def after_verdict(work: str, warn: Callable[[str], None]) -> Iterator[None]:
     try:
         yield
     except KeyboardInterrupt:
-        warn(f"{work} was interrupted; the verdicts are complete")
+        warn(f"{work} was interrupted; the tests' results are kept")
     except SourceChanged as change:
         warn(f"{work} was stopped, because {change}")
     except Exception as error:
@@ -34,4 +34,4 @@ def failed_work(work: str, error: Exception) -> str:
     """Return the warning about such work that has ended with an error."""
     fault = fault_of(error)
     why = fault.message if fault else f"{type(error).__name__}: {error}"
-    return f"{work} failed (the verdicts are not affected): {shorten(sanitize_line(why), LONGEST_REASON)}"
+    return f"{work} failed (the tests' results are kept): {shorten(sanitize_line(why), LONGEST_REASON)}"

@@ -99,7 +99,7 @@ def test_ctrl_c_ends_only_the_search(monkeypatch):
         "raftkit.commands.needs.repeats.Repeats._outcome", lambda *_: os.kill(os.getpid(), signal.SIGINT)
     )
     find_needs(LAST, defects, 1, warnings.append, runs=1, events=0)
-    assert warnings == ["the search for a defect's trigger was interrupted; the verdicts are complete"]
+    assert warnings == ["the search for a defect's trigger was interrupted; the tests' results are kept"]
     assert stored() == []
 
 
