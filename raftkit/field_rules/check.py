@@ -23,7 +23,7 @@ from raftkit.field_rules.rule import Certainty, FieldRule, RunSort
 from raftkit.field_rules.rules import FIELD_RULES
 from raftkit.field_rules.witnesses import Witnesses, is_suspicion
 from raftkit.field_rules.wrong_step import WrongStep
-from raftkit.model import STATE_INVARIANTS, Failure, Suspicion
+from raftkit.model import STATE_INVARIANTS, DroppedViolation, Failure
 from raftkit.support.text import listed
 from raftkit.trace import Event
 from raftkit.trace.conventions import Convention
@@ -61,7 +61,7 @@ class FieldCheck:
     left_out: str
     rules: tuple[str, ...]
     has_skipped: bool
-    suspicions: frozenset[Suspicion]
+    suspicions: frozenset[DroppedViolation]
 
 
 def check_fields(recording: Recording, events: Sequence[Event], copies: Copies | None = None) -> FieldCheck:
@@ -103,7 +103,7 @@ class _Judge:
         self._doubts = find_doubts(history)
         self._witnesses = Witnesses(history, copies)
         self.obstacles: dict[FieldRule, _Obstacle] = {}
-        self.suspicions: set[Suspicion] = set()
+        self.suspicions: set[DroppedViolation] = set()
 
     def first_steps(self, rule: FieldRule) -> list[WrongStep]:
         """Return the first step that is wrong under every reading which the run allows, and the first confirmed one."""
@@ -128,7 +128,7 @@ class _Judge:
         if undecided and not unconfirmed:
             dropped, reason = undecided[0]
             self.obstacles.setdefault(rule, reason)
-            self.suspicions.add(Suspicion(STATE_INVARIANTS, _to_find_out(dropped, reason)))
+            self.suspicions.add(DroppedViolation(STATE_INVARIANTS, _to_find_out(dropped, reason)))
         return unconfirmed[:1]
 
 

@@ -20,17 +20,20 @@ SIZE_LIMITS_UNCHECKED = "the limits on the size of the saved log and snapshot ar
 
 
 @dataclass(frozen=True, slots=True, order=True)
-class Suspicion:
+class DroppedViolation:
     """A check that was skipped at an apparent violation, and how the user can tell whether that is a bug."""
 
     check: str
     to_find_out: str
 
 
-def suspicions_of(not_judged: Iterable[NotJudged]) -> frozenset[Suspicion]:
+def suspicions_of(not_judged: Iterable[NotJudged]) -> frozenset[DroppedViolation]:
     """Return those among the oracles that a run has skipped."""
     return frozenset(
-        Suspicion(name, each.to_find_out) for each in not_judged if each.to_find_out for name in each.oracles
+        DroppedViolation(name, each.to_find_out)
+        for each in not_judged
+        if each.to_find_out
+        for name in each.oracles
     )
 
 

@@ -18,7 +18,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any, Self
 
-from raftkit.model import Remark, Result, Suspicion, Verdict, skipped_checks_of, suspicions_of
+from raftkit.model import DroppedViolation, Remark, Result, Verdict, skipped_checks_of, suspicions_of
 from raftkit.report.checks.remarks import remark_lines
 from raftkit.report.checks.unchecked import suspicion_lines
 from raftkit.report.failure.side_failure import ReportedSideFailure
@@ -156,7 +156,7 @@ class CommandEnding:
 
     counts: Counts
     skipped_checks: frozenset[str] = frozenset()
-    suspicions: frozenset[Suspicion] = frozenset()
+    suspicions: frozenset[DroppedViolation] = frozenset()
     lacks_tests: bool = False
     fails_on_finding: bool = False
     go_test_refusal: Remark | None = None
@@ -208,6 +208,7 @@ class CommandEnding:
 
     @property
     def has_failure(self) -> bool:
+        """Whether something was proved against the implementation, in a run or outside the runs."""
         fails_outside_runs = self.fails_on_finding or self.side_failure or self.go_test_refusal
         return bool(self.counts.failed or self.counts.over_limit or fails_outside_runs)
 

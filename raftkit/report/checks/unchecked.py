@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
-from raftkit.model import APP_UNDECODED, NotJudged, Suspicion, unknown_methods_text
+from raftkit.model import APP_UNDECODED, DroppedViolation, NotJudged, unknown_methods_text
 from raftkit.report.checks.remarks import labelled_rows
 from raftkit.support.text import listed, pluralize, sanitize_line
 
@@ -17,15 +17,13 @@ MOST_NAMED = 3
 MOST_ADVICE = 2
 
 
-def suspicion_lines(suspicions: Collection[Suspicion]) -> list[str]:
+def suspicion_lines(suspicions: Collection[DroppedViolation]) -> list[str]:
     """Return the warning that checks were skipped at an apparent violation, and how to find out; mostly nothing."""
     if not suspicions:
         return []
     checks = sorted({each.check for each in suspicions})
     named = listed(checks) if len(checks) <= MOST_NAMED else pluralize(len(checks), "check")
-    lines = labelled_rows(
-        "warning: ", f"raftkit skipped {named} at an apparent violation"
-    )
+    lines = labelled_rows("warning: ", f"raftkit skipped {named} at an apparent violation")
     for advice in sorted({each.to_find_out for each in suspicions})[:MOST_ADVICE]:
         lines += labelled_rows("  try     ", advice)
     return lines

@@ -8,7 +8,7 @@ import signal
 import msgspec
 
 from raftkit.errors import Refusal
-from raftkit.model import CHECK_NOT_STARTED, Failure, Result, Suspicion
+from raftkit.model import CHECK_NOT_STARTED, DroppedViolation, Failure, Result
 from raftkit.runner.request import LogEvent, RunRequest
 from raftkit.support.processes.own_work import Activity
 
@@ -133,7 +133,7 @@ class FieldsChecked(msgspec.Struct, frozen=True, tag="fields checked"):
     blind_spot: str = ""
     rules: int = 0
     has_skipped: bool = False
-    suspicions: frozenset[Suspicion] = frozenset()
+    suspicions: frozenset[DroppedViolation] = frozenset()
     could_not_start: bool = False
 
     @classmethod

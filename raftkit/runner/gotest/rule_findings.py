@@ -3,7 +3,7 @@
 from dataclasses import dataclass, replace
 from typing import Self
 
-from raftkit.model import CHECK_NOT_STARTED, Failure, Suspicion
+from raftkit.model import CHECK_NOT_STARTED, DroppedViolation, Failure
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -30,7 +30,7 @@ class RuleCheck:
     has_messages: bool = False
     blind_spot: str = ""
     skipped_checks: frozenset[str] = frozenset()
-    suspicions: frozenset[Suspicion] = frozenset()
+    suspicions: frozenset[DroppedViolation] = frozenset()
     could_not_start: bool = False
     stall: str = ""
     late_pauses_ns: int | None = None

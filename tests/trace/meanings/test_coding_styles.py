@@ -100,6 +100,7 @@ def run(file, test, seed=1):
     return run_and_explain(request)
 
 
+@pytest.mark.sweep(by=[lambda style: style.encoding == "none"])
 @pytest.mark.parametrize("style", STYLES, ids=str)
 def test_the_correct_raft_passes_with_every_check(tmp_path, style):
     file = write(tmp_path, style)

@@ -3,7 +3,7 @@
 
 import msgspec
 
-from raftkit.model import Remark, Suspicion
+from raftkit.model import DroppedViolation, Remark
 from raftkit.model.harshness import Harshness
 from raftkit.runner.explaining.failure_signature import FailureSignature
 
@@ -39,7 +39,7 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     has_messages: bool = False
     blind_spot: str = ""
     skipped_checks: tuple[str, ...] = ()
-    suspicions: tuple[Suspicion, ...] = ()
+    suspicions: tuple[DroppedViolation, ...] = ()
     could_not_start: bool = False
     crash_test: str = ""
     remark: Remark | None = None
