@@ -135,6 +135,19 @@ def test_a_first_leader_without_an_election_fails_only_if_another_server_stands_
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    ("raft", "verdict"), [(FIXED_LEADER, Verdict.NOT_APPLICABLE), ("appoints_itself", Verdict.VACUOUS)]
+)
+def test_the_first_election_is_not_applicable_only_to_a_safe_fixed_leader(tmp_path, raft, verdict):
+    test = default_tests()["TestInitialElection2A"]
+    implementation = str(raft_of(raft, tmp_path))
+    request = RunRequest(
+        suite=test.suite, test=test.id, implementation=implementation, seed=1, limits=Limits()
+    )
+    assert run_and_explain(request).verdict is verdict
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize(("code", "is_failure"), [("0", True), ("time.monotonic_ns() // 1000 % 999", False)])
 def test_a_clone_whose_reply_has_an_unconfirmed_form_counts_as_a_skipped_check(tmp_path, code, is_failure):
     edits = {

@@ -355,6 +355,12 @@ class RequiredEvents:
         else:
             self.on_done()
 
+    @property
+    def unelected_leader(self) -> tuple[int, int] | None:
+        """The server and the term of the run's only unelected leader, if nothing but an election is missing."""
+        leaders = self._history.self_made
+        return next(iter(leaders)) if len(leaders) == 1 and self.missing == ["leader_elected"] else None
+
 
 def describe_fact(name: str) -> str:
     """What a fact says, as the end of a sentence. It stands in traces, so it stays as it is."""

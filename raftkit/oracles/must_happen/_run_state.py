@@ -60,7 +60,7 @@ class RunState:
         self._snapshots: dict[int, set[int]] = {}
         self._cuts: dict[int, frozenset[tuple[int, int]]] = {}
         self._heard: dict[int, set[int]] = {}
-        self._self_made: set[tuple[int, int]] = set()
+        self.self_made: set[tuple[int, int]] = set()  # the leaders without an election, each with its term
         self.openings = TermsOpened()
         self.pre_votes = PreVotes()
         self.transfers = Transfers()
@@ -89,7 +89,7 @@ class RunState:
         if not self._has_heard_a_majority(event.source) and (leadership := read_request(event).leadership):
             is_probe = event.source == event.target and leadership[1] <= 0
             if not is_probe:
-                self._self_made.add(leadership)
+                self.self_made.add(leadership)
 
     def _note_servers(self, event: Event) -> None:
         match event:
@@ -139,7 +139,7 @@ class RunState:
 
     def may_be_elected(self, server: int, term: int) -> bool:
         """Whether a server can know of a majority's votes, and did so before it first acted as the term's leader."""
-        return self._has_heard_a_majority(server) and (server, term) not in self._self_made
+        return self._has_heard_a_majority(server) and (server, term) not in self.self_made
 
     def _has_heard_a_majority(self, server: int) -> bool:
         return self.members.is_majority(self._heard.get(server, (server,)))

@@ -10,7 +10,7 @@ from raftkit.model import Failure, OracleSet, Verdict
 from raftkit.runner.judging.judgement import Judgement
 from raftkit.runner.judging.killed_calls import raising_starts, stuck_kill, stuck_start
 from raftkit.runner.purpose import ForCheck, ForDebugger
-from raftkit.runner.side_runs.first_leader_trial import with_rival
+from raftkit.runner.side_runs.first_leader_trial import is_fixed_leader, with_rival
 from raftkit.runner.side_runs.restarted_copy import RestartedCopy
 from raftkit.runner.simulated_run import SimulatedRun
 from raftkit.suite import PARTS
@@ -27,12 +27,24 @@ def judge_after_last_step(run: SimulatedRun) -> Judgement:
     run.oracle_runner.at_end()
     if untested := run.diagnosis.if_untested():
         if not _is_judged_as_by_course(run):
-            return Judgement(*untested)
+            return _unless_first_leader_is_fixed(run, *untested)
         run.cluster.warn(f"the course's tester passes this run, but it proves little: {untested[1].summary}")
     failure = _failure_of_servers(run)
     if failure is not None:
         return Judgement(Verdict.FAILED, replace(failure, where=run.diagnosis.where()))
     return Judgement(Verdict.PASSED)
+
+
+def _unless_first_leader_is_fixed(run: SimulatedRun, verdict: Verdict, untested: Failure) -> Judgement:
+    """A run without an election proves nothing. But in a design with a fixed first leader, no seed would have one."""
+    unelected = run.oracle_runner.facts.unelected_leader
+    if verdict is Verdict.VACUOUS and unelected and not isinstance(run.request.purpose, ForDebugger):
+        side_run = RestartedCopy(run.request, run.test, run.group, run.oracle_runner.record.reader)
+        if is_fixed_leader(*unelected, run.test.servers, side_run):
+            summary = "this design avoids the situation that the test is about: its first leader is fixed"
+            failure = Failure(kind="NotApplicable", summary=summary, where=untested.where)
+            return Judgement(Verdict.NOT_APPLICABLE, failure)
+    return Judgement(verdict, untested)
 
 
 def _is_judged_as_by_course(run: SimulatedRun) -> bool:

@@ -18,6 +18,22 @@ def with_rival(unelected: Failure, servers: int, side_run: RestartedCopy) -> Fai
     """Return the failure of an unelected leader, if another server stands in its term or an earlier one."""
     leader, term = unelected.servers[0], unelected.term
     assert term is not None
+    rival = _first_ballot_without(leader, servers, side_run)
+    if rival is None or rival.term > term:
+        return None
+    witness = (
+        f"raftkit started the other servers without S{leader}; S{rival.candidate} stood in term {rival.term}"
+    )
+    return replace(unelected, witness=witness)
+
+
+def is_fixed_leader(leader: int, term: int, servers: int, side_run: RestartedCopy) -> bool:
+    """Whether the other servers do hold elections, but leave that term to this leader."""
+    ballot = _first_ballot_without(leader, servers, side_run)
+    return ballot is not None and ballot.term > term
+
+
+def _first_ballot_without(leader: int, servers: int, side_run: RestartedCopy) -> VoteRequest | None:
     ballots: list[VoteRequest] = []
 
     def on_sent(event: Event) -> None:
@@ -33,10 +49,4 @@ def with_rival(unelected: Failure, servers: int, side_run: RestartedCopy) -> Fai
 
     side_run.trace.subscribe(on_sent, RpcSent)
     side_run.run(begin)
-    if not ballots or ballots[0].term > term:
-        return None
-    rival = ballots[0]
-    witness = (
-        f"raftkit started the other servers without S{leader}; S{rival.candidate} stood in term {rival.term}"
-    )
-    return replace(unelected, witness=witness)
+    return ballots[0] if ballots else None
