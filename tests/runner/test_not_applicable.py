@@ -50,7 +50,7 @@ def test_only_the_trace_excuses_a_check(run, log, steps, verdict):
     result = run(steps, OPENS.format(log=log), not_judged_by="elected, nothing_runs_after_kill")
     assert result.verdict is verdict
     assert (result.failure.kind == "NotApplicable") is (verdict is Verdict.NOT_APPLICABLE)
-    assert CommandEnding.of([result]).verdict is (RunVerdict.PASSED if verdict.is_fine else RunVerdict.FAILED)
+    assert CommandEnding.of([result]).verdict is (RunVerdict.EMPTY if verdict.is_fine else RunVerdict.FAILED)
 
 
 @pytest.mark.parametrize(

@@ -1,5 +1,6 @@
 """The fields of all JSON that raftkit writes: of reports made from examples, and of the types that it stores."""
 
+import dataclasses
 import json
 import tempfile
 from collections.abc import Iterable
@@ -19,7 +20,7 @@ from raftkit.commands.grade.output._gradescope import gradescope_results
 from raftkit.commands.stress.json_report import stress_report
 from raftkit.commands.zoo import COLUMNS, KillMatrix, Mutant, MutantTestRun
 from raftkit.commands.zoo.matrix import cell
-from raftkit.model import Result, Verdict
+from raftkit.model import Remark, Result, Verdict
 from raftkit.report.ending import CommandEnding
 from raftkit.report.files.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
@@ -131,7 +132,7 @@ def _run() -> Any:
     report = json_report(
         implementation="x",
         seeds=[1],
-        ending=CommandEnding.of([record.result]),
+        ending=dataclasses.replace(CommandEnding.of([record.result]), go_test_refusal=example(Remark)),
         wall_seconds=1.0,
         results=[record.result],
         tests=[encode_test(record)],

@@ -73,7 +73,7 @@ class Raft(WithoutPings):
             if count % len(peers) != me:
                 message = {message}
                 _threading.Thread(target=peers[count % len(peers)].call, args=("ping", message), daemon=True).start()
-            _time.sleep(0.07)
+            _time.sleep(0.23)  # with more pings, TestCount2B would rightly fail
 
     def ping(self, message):
         me, count = self.pings_as, 0

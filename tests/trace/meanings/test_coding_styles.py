@@ -164,7 +164,11 @@ KINDS = {
 @pytest.mark.parametrize("style", OPAQUE_STYLES + WRAPPED_STYLES, ids=str)
 @pytest.mark.parametrize("mutant", KINDS)
 def test_text_and_bytes_hide_no_bug(tmp_path, mutant, style):
-    result = run(write(tmp_path, style, mutant), MUTANTS[mutant])
+    file = write(tmp_path, style, mutant)
+    for seed in range(1, MOST_SEEDS + 1):
+        result = run(file, MUTANTS[mutant], seed)
+        if result.verdict is not Verdict.PASSED or result.not_judged:
+            break  # the first run in which the bug shows must convict it
     assert result.verdict is Verdict.FAILED
     assert result.failure.kind in KINDS[mutant]
 
