@@ -105,6 +105,7 @@ class CopyTrial:
             return SILENCE  # only numbers can be changed, so each request would name the same candidate
         if promise.candidate is not None:
             rivals = [rival for rival in rivals if self._name(rival) != self._name(promise.candidate)]
+        rivals = [rival for rival in rivals if not self._may_be_nobody(rival)]
         if not rivals:
             return SILENCE
         ballots = [_Ballot(promise.term, rival, LONG_LOG, promise.term) for rival in rivals]
@@ -184,6 +185,15 @@ class CopyTrial:
         """Return a server's number in requests. One that has never stood is taken to count as the first candidate."""
         first = self.first_ballot.source
         return self.names.get(server, server + self.names.get(first, first) - first)
+
+    def _may_be_nobody(self, server: int) -> bool:
+        """Whether a server's number is only a guess, and may be the Raft's value for no vote.
+
+        A server that has cleared its vote, and guards it by its term, would take such a request for a repeated one.
+        """
+        name = self._name(server)
+        is_guessed = server not in self.names and name != server
+        return is_guessed and (name <= 0 or name == len(self.servers))
 
     def _numbers(self, ballot: _Ballot, voter: int) -> Numbers:
         """Return all numbers of a request. Those that are not the paper's stay as they are in the first ballot."""

@@ -105,3 +105,13 @@ def test_a_copy_that_does_not_answer_as_a_voter_tells_nothing(copies, promise):
 
 def test_two_servers_have_no_rival():
     assert is_kept(VOTE, Voter(vote=None), servers=(1, 2)) is None
+
+
+@pytest.mark.parametrize(("vote", "expected"), [(-1, True), (None, False)])
+def test_no_question_names_a_candidate_by_a_guess_that_may_mean_nobody(vote, expected):
+    """S4 calls itself 0, so the guess for S3 is -1. The voter has cleared its vote to -1, and refuses all others."""
+    args = {"term": 1, "candidate_id": 0, "last_log_index": 0, "last_log_term": 0}
+    first_ballot = RpcSent(0, 1, 4, 1, "request_vote", 0, args)
+    trial = CopyTrial(Voter(vote=vote), first_ballot, range(5), {4: 0, 0: 1})
+    promise = Promise(kind=PromiseKind.VOTE, server=1, term=3, candidate=4)
+    assert trial.testimony(promise, 1).is_kept is expected
