@@ -241,7 +241,7 @@ def payload_of_an_earlier_term(command):
         (status_and_no_known_election, "skipped"),
         (status_and_a_no_op, "skipped"),
         (status_and_a_fetch, "skipped"),
-        (same_reply_to_another_request, "skipped"),
+        (same_reply_to_another_request, "CommittedWithoutMajority"),
     ],
 )
 def test_a_message_that_is_older_than_an_entry_does_not_carry_it(history, expected):

@@ -11,7 +11,7 @@ An unread message is assumed to do the most that it can:
 - It brings any entry or snapshot if it has room for one. Otherwise it brings only an entry whose command is one of
   its numbers or labels.
 
-But a message cannot bring an entry if the very same message was sent before that entry existed. That excludes a status
+But a message cannot bring an entry if the very same payload was sent before that entry existed. That excludes a status
 line that never changes. The trace shows when ``start`` returned, which may be after the entry was sent. So the time
 that counts is an earlier one: the first request for a vote in the entry's term.
 """
@@ -90,7 +90,7 @@ class UnknownMessages:
         elif is_unknown(call):
             self._pass_on(call.request, call.source, call.target)
             if may_hide_entries(call):
-                self._note_data(call.target, call.request)
+                self._note_data(call.target, call.request, call.request.args)
             else:
                 self._values[call.target].update(plain_values(call.request.args))
 
@@ -105,7 +105,7 @@ class UnknownMessages:
         if is_unread:
             self._pass_on(reply, call.target, call.source)
             if may_hold_entries(reply.reply):
-                self._note_data(call.source, call.request, reply)
+                self._note_data(call.source, reply, reply.reply)
             else:
                 self._values[call.source].update(plain_values(reply.reply))
 
@@ -119,15 +119,11 @@ class UnknownMessages:
         for server, at_ns in passed_on.items():
             heard[server] = max(at_ns, heard.get(server, at_ns))
 
-    def _note_data(self, receiver: int, request: RpcSent, reply: RpcReplied | None = None) -> None:
-        """Note a request or a reply that has room for entries.
-
-        A reply is compared together with its request, which may name the index and the term of the entry.
-        """
-        message = reply or request
+    def _note_data(self, receiver: int, message: RpcSent | RpcReplied, payload: Any) -> None:
+        """Note a request or a reply that has room for entries."""
         first_sent_ns = message.at_ns
-        if max(request.bytes, message.bytes) <= _LONGEST_COMPARED_BYTES:
-            contents = repr((request.method, request.args, reply and reply.reply, message.bytes))
+        if message.bytes <= _LONGEST_COMPARED_BYTES:
+            contents = repr((payload, message.bytes))
             if not any(mark in contents for mark in _MARKS_OF_GAPS):
                 first_sent_ns = self._first_sent_ns.setdefault(contents, first_sent_ns)
         self._newest_data_ns[receiver] = max(first_sent_ns, self._newest_data_ns.get(receiver, 0))
