@@ -89,7 +89,15 @@ def test_a_world_runs_no_pickle(tmp_path):
 
 @pytest.mark.parametrize(
     ("snapshot", "index"),
-    [("c3RhdGU=", 4), ({"data": "c3RhdGU="}, 4), ([115, 116], 4), ("", None), ([], None)],
+    [
+        ("c3RhdGU=", 4),
+        ({"data": "c3RhdGU="}, 4),
+        ([115, 116], 4),
+        ([9, 1, b"state"], 4),
+        ("", None),
+        ([0, 0, b""], None),
+        ({"match": [1, 2]}, None),
+    ],
 )
 def test_a_snapshot_in_front_of_the_entries_may_be_text_or_numbers(snapshot, index):
     args = APPEND | {"snapshot": snapshot, "last_included_index": 4}
