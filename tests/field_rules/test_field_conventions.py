@@ -147,6 +147,15 @@ def test_the_first_election_is_not_applicable_only_to_a_safe_fixed_leader(tmp_pa
     assert run_and_explain(request).verdict is verdict
 
 
+@pytest.mark.nightly
+def test_a_chaos_test_without_an_election_stays_vacuous_for_a_fixed_leader(tmp_path):
+    test, implementation = default_tests()["TestSwarm3"], str(raft_of(FIXED_LEADER, tmp_path))
+    request = RunRequest(
+        suite=test.suite, test=test.id, implementation=implementation, seed=1, limits=Limits()
+    )
+    assert run_and_explain(request).verdict is Verdict.VACUOUS
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(("code", "is_failure"), [("0", True), ("time.monotonic_ns() // 1000 % 999", False)])
 def test_a_clone_whose_reply_has_an_unconfirmed_form_counts_as_a_skipped_check(tmp_path, code, is_failure):

@@ -36,9 +36,13 @@ def judge_after_last_step(run: SimulatedRun) -> Judgement:
 
 
 def _unless_first_leader_is_fixed(run: SimulatedRun, verdict: Verdict, untested: Failure) -> Judgement:
-    """A run without an election proves nothing. But in a design with a fixed first leader, no seed would have one."""
+    """Excuse a fixed first leader from the course's first test, in which no seed would have an election.
+
+    Other tests have faults, so another seed may bring an election.
+    """
     unelected = run.oracle_runner.facts.unelected_leader
-    if verdict is Verdict.VACUOUS and unelected and not isinstance(run.request.purpose, ForDebugger):
+    is_first_test = run.test.part in PARTS and run.test.must_happen == ("leader_elected",)
+    if is_first_test and unelected and not isinstance(run.request.purpose, ForDebugger):
         side_run = RestartedCopy(run.request, run.test, run.group, run.oracle_runner.record.reader)
         if is_fixed_leader(*unelected, run.test.servers, side_run):
             summary = "this design avoids the situation that the test is about: its first leader is fixed"
