@@ -136,9 +136,9 @@ def test_a_first_leader_without_an_election_fails_only_if_another_server_stands_
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("raft", "verdict"), [(FIXED_LEADER, Verdict.NOT_APPLICABLE), ("appoints_itself", Verdict.VACUOUS)]
+    ("raft", "verdict"), [(FIXED_LEADER, Verdict.PASSED), ("appoints_itself", Verdict.VACUOUS)]
 )
-def test_the_first_election_is_not_applicable_only_to_a_safe_fixed_leader(tmp_path, raft, verdict):
+def test_only_a_safe_fixed_leader_counts_as_elected(tmp_path, raft, verdict):
     test = default_tests()["TestInitialElection2A"]
     implementation = str(raft_of(raft, tmp_path))
     request = RunRequest(
@@ -148,12 +148,12 @@ def test_the_first_election_is_not_applicable_only_to_a_safe_fixed_leader(tmp_pa
 
 
 @pytest.mark.nightly
-def test_a_chaos_test_without_an_election_stays_vacuous_for_a_fixed_leader(tmp_path):
+def test_a_chaos_test_without_an_election_passes_with_a_fixed_leader(tmp_path):
     test, implementation = default_tests()["TestSwarm3"], str(raft_of(FIXED_LEADER, tmp_path))
     request = RunRequest(
         suite=test.suite, test=test.id, implementation=implementation, seed=1, limits=Limits()
     )
-    assert run_and_explain(request).verdict is Verdict.VACUOUS
+    assert run_and_explain(request).verdict is Verdict.PASSED
 
 
 @pytest.mark.slow

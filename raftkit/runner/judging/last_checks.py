@@ -25,9 +25,10 @@ def judge_after_last_step(run: SimulatedRun) -> Judgement:
         RunFailed: An oracle objects to the run as a whole.
     """
     run.oracle_runner.at_end()
+    _accept_fixed_first_leader(run)
     if untested := run.diagnosis.if_untested():
         if not _is_judged_as_by_course(run):
-            return _unless_first_leader_is_fixed(run, *untested)
+            return Judgement(*untested)
         run.cluster.warn(f"the course's tester passes this run, but it proves little: {untested[1].summary}")
     failure = _failure_of_servers(run)
     if failure is not None:
@@ -35,20 +36,17 @@ def judge_after_last_step(run: SimulatedRun) -> Judgement:
     return Judgement(Verdict.PASSED)
 
 
-def _unless_first_leader_is_fixed(run: SimulatedRun, verdict: Verdict, untested: Failure) -> Judgement:
-    """Excuse a fixed first leader from the course's first test, in which no seed would have an election.
-
-    Other tests have faults, so another seed may bring an election.
-    """
-    unelected = run.oracle_runner.facts.unelected_leader
-    is_first_test = run.test.part in PARTS and run.test.must_happen == ("leader_elected",)
-    if is_first_test and unelected and not isinstance(run.request.purpose, ForDebugger):
+def _accept_fixed_first_leader(run: SimulatedRun) -> None:
+    """Count a first leader as elected if the design gives it all votes from the start. A stub gets no such credit."""
+    facts = run.oracle_runner.facts
+    if facts.unelected_leader is None:
+        return
+    # A debugger would stop in the copies, and a checked run has passed already.
+    if not isinstance(run.request.purpose, ForDebugger | ForCheck):
         side_run = RestartedCopy(run.request, run.test, run.group, run.oracle_runner.record.reader)
-        if is_fixed_leader(*unelected, run.test.servers, side_run):
-            summary = "this design avoids the situation that the test is about: its first leader is fixed"
-            failure = Failure(kind="NotApplicable", summary=summary, where=untested.where)
-            return Judgement(Verdict.NOT_APPLICABLE, failure)
-    return Judgement(verdict, untested)
+        if not is_fixed_leader(*facts.unelected_leader, run.test.servers, side_run):
+            return
+    facts.missing.clear()
 
 
 def _is_judged_as_by_course(run: SimulatedRun) -> bool:
