@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from raftkit.trace.payloads import PICKLED
+from raftkit.support.payloads import PICKLED
 
 LONGEST_PLAIN_LIST = 16
 """A short list may have one number for each server. A longer one may be an array of bytes."""

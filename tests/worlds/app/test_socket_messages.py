@@ -11,7 +11,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from raftkit.trace.payloads import DEEPEST, LARGEST_MESSAGE
+from raftkit.support.payloads import DEEPEST, LARGEST_MESSAGE
 from raftkit.worlds.inline.app.sockets._formats import decode_first
 from raftkit.worlds.inline.app.sockets._message import read_message
 from raftkit.worlds.inline.app.sockets._pairing import OpenRequest, OpenRequests

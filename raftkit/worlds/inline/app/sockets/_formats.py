@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator
 from contextlib import suppress
 
-from raftkit.trace.payloads import LARGEST_MESSAGE, Decoded, read_json, read_pickle
+from raftkit.support.payloads import LARGEST_MESSAGE, Decoded, read_json, read_pickle
 
 LONGEST_MARK = 16
 """Bytes behind a message that still belong to it, such as ``<END>``."""
