@@ -110,8 +110,10 @@ def test_each_kind_of_test_counts_and_no_submission_chooses_which_run(tmp_path):
 def test_gotest_runs_the_same_tests(tmp_path):
     write(tmp_path, COURSE | TEACHERS | raft("return 42"))
     done = run_raftkit("gotest", "2C", "-j1", "--json", "runs.json", cwd=tmp_path, timeout=600)
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert [each["id"] for each in json.loads((tmp_path / "runs.json").read_text())["tests"]] == NAMES
+    report = json.loads((tmp_path / "runs.json").read_text())
+    assert [(each["id"], each["verdict"]) for each in report["tests"]] == [(name, "passed") for name in NAMES]
+    # The course's go.mod is older than go:embed. Grading does not mind that, but go test does.
+    assert (done.returncode, "go:embed" in report["go_test_refusal"]) == (1, True)
 
 
 @pytest.mark.slow
