@@ -31,10 +31,10 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 @pytest.mark.slow
 def test_tests_that_are_not_applicable_have_not_passed(folder: Path) -> None:
-    """They have not failed either, so the exit code is 0."""
-    for test, word in (("TestReads", "NOTHING RUN"), ("TestShort", "PASS")):
+    """They have not failed either, so the exit code is 5."""
+    for test, code, word in (("TestReads", 5, "NOTHING RUN"), ("TestShort", 0, "PASS")):
         done = run_raftkit("stress", f"my.yaml::{test}", "-n", "1", "-j", "1")
-        assert (done.returncode, done.stdout.splitlines()[-1].split("  ")[0]) == (0, word)
+        assert (done.returncode, done.stdout.splitlines()[-1].split("  ")[0]) == (code, word)
         assert ("\nnext" in done.stdout) is (word == "PASS")
         assert f"  {word}  " in run_raftkit("runs").stdout.splitlines()[1]
 

@@ -59,7 +59,9 @@ def test_a_raft_in_a_script_without_a_suffix_is_noticed(interpreter, advice, tmp
 
 @needs_go
 @pytest.mark.slow
-def test_a_fork_in_a_gopath_runs_its_own_tests(tmp_path):
+def test_a_fork_in_a_gopath_runs_its_own_tests(tmp_path, monkeypatch):
+    monkeypatch.setenv("GO111MODULE", "off")  # without these two, go test would refuse it
+    monkeypatch.setenv("GOPATH", str(tmp_path))
     school = tmp_path / "src/example.org/school"
     for name, own in {"raft": "raft", "labgob": "labgob", "labrpc": "rpc"}.items():
         shutil.copytree(LAB / "src" / name, school / own)
