@@ -173,6 +173,12 @@ class Test:
         )
 
     @property
+    def lines_aimed_at_install_snapshot(self) -> frozenset[int]:
+        """The lines of its faults, also in the background, that have an effect only on that RPC."""
+        steps = [*every_step(self.steps), *(each.fault for each in self.background)]
+        return frozenset(step.place.line for step in steps if step.is_aimed_at_install_snapshot)
+
+    @property
     def excuses(self) -> tuple[str, ...]:
         """Facts that may rule out what it is about, or a situation that one of its steps looks for."""
         named = (step.excuse for step in every_step(self.steps) if step.excuse)

@@ -51,6 +51,11 @@ class Step(Fielded):
         return False
 
     @property
+    def is_aimed_at_install_snapshot(self) -> bool:
+        """Whether it has an effect only on that RPC."""
+        return False
+
+    @property
     def needs(self) -> tuple[str, ...]:
         """The optional parts of the contract that it calls. Its test needs them, too."""
         return ()

@@ -8,5 +8,14 @@ from raftkit.oracles.must_happen._required_events import (
     describe_fact,
     explain_fact,
 )
+from raftkit.oracles.must_happen._snapshot_route import SnapshotRoute
 
-__all__ = ["FACTS", "FaultEffects", "FetchingFollowers", "RequiredEvents", "describe_fact", "explain_fact"]
+__all__ = [
+    "FACTS",
+    "FaultEffects",
+    "FetchingFollowers",
+    "RequiredEvents",
+    "SnapshotRoute",
+    "describe_fact",
+    "explain_fact",
+]

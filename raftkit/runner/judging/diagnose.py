@@ -28,6 +28,7 @@ from raftkit.runner.judging.failures import (
     internal_error,
     interrupted,
     no_fault_effect,
+    no_install_snapshot,
     no_snapshots,
     not_a_matter_of_safety,
     out_of_memory,
@@ -99,6 +100,10 @@ class Diagnosis:
             )
         elif without_effect := self._oracle_runner.fault_effects.toothless:
             failure = no_fault_effect(without_effect, self.where())
+            lines = {line for line, _, _ in without_effect}
+            are_aimed_at_snapshots = lines <= self._test.lines_aimed_at_install_snapshot
+            if are_aimed_at_snapshots and self._oracle_runner.snapshot_route.avoids_install_snapshot:
+                return Verdict.NOT_APPLICABLE, replace(no_install_snapshot(failure), variant=INFERRED)
         else:
             return None
         if self._oracle_runner.fetching.is_shown:

@@ -77,6 +77,17 @@ def followers_fetch(failure: Failure) -> Failure:
     )
 
 
+def no_install_snapshot(failure: Failure) -> Failure:
+    """The end of a test whose faults are aimed at InstallSnapshot, in a design that sends snapshots in another way."""
+    return Failure(
+        kind="NotApplicable",
+        summary="snapshots travel in another RPC in this design, but the test's faults are aimed at InstallSnapshot",
+        where=failure.where,
+        expected=failure.expected,
+        observed=failure.summary,
+    )
+
+
 def answers_by_calls(failure: Failure) -> Failure:
     """The end of a test that stops a server's calls and expects its answers, in a design whose answers are calls."""
     return Failure(

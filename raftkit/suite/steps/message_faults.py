@@ -72,6 +72,11 @@ class AimedStep(FaultStep):
             return self.rpc not in ("request_vote", OTHER, CLERK)
         return self.reply is not None and (self.from_ or self.to or self.around) is not None
 
+    @property
+    def is_aimed_at_install_snapshot(self) -> bool:
+        """Whether it has an effect only on that RPC."""
+        return self.rpc == "install_snapshot"
+
     def check(self, scope: Scope) -> None:
         """Refuse two ways to say where, links that are none, and a chance that is none."""
         Step.check(self, scope)

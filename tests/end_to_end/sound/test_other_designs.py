@@ -1,4 +1,4 @@
-"""A scenario that assumes another design is not applicable: followers fetch, answers are calls, no snapshots."""
+"""A scenario that assumes another design is not applicable: followers fetch, answers are calls, and so on."""
 
 from pathlib import Path
 from shutil import copyfile, copytree
@@ -15,6 +15,7 @@ from raftkit.suite import find_tests, suites_dir
 ROOT = Path(__file__).parents[3]
 FETCHES = ROOT / "impls/sound/fetches_its_entries.py"
 ANSWERS = ROOT / "impls/sound/answers_by_calls.py"
+APPENDS_SNAPSHOTS = ROOT / "impls/sound/sends_snapshots_in_append_entries.py"
 REFERENCE = ROOT / "impls/reference/raft.py"
 
 
@@ -70,6 +71,42 @@ def test_a_server_that_answers_by_calls_need_not_answer_without_calls(test: str)
     result = run(ANSWERS, test)
     assert result.verdict is Verdict.NOT_APPLICABLE
     assert "answer by calls" in result.reason
+
+
+CATCHING_UP = """
+part: own
+tests:
+  TestCatchingUp:
+    servers: 3
+    service: snapshotting
+    steps:
+      - check_one_leader: {save: leader}
+      - disconnect: leader + 1
+      - {repeat: 12, steps: [{agree: {command: random, servers: 2, retry: true}}]}
+      - FAULT
+      - connect: leader + 1
+      - agree: {command: random, servers: all, retry: true}
+"""
+
+
+@pytest.mark.parametrize(
+    ("design", "aim", "verdict"),
+    [
+        (APPENDS_SNAPSHOTS, "rpc: install_snapshot", Verdict.NOT_APPLICABLE),
+        (APPENDS_SNAPSHOTS, "rpc: other", Verdict.VACUOUS),
+        (REFERENCE, "rpc: install_snapshot", Verdict.PASSED),
+        (REFERENCE, "rpc: install_snapshot, to: leader", Verdict.VACUOUS),
+    ],
+)
+def test_a_fault_of_install_snapshot_does_not_apply_where_snapshots_travel_otherwise(
+    tmp_path: Path, design: Path, aim: str, verdict: Verdict
+) -> None:
+    suite = tmp_path / "own.yaml"
+    suite.write_text(CATCHING_UP.replace("FAULT", f"delay: {{{aim}, reply: false, by: 10ms}}"))
+    request = RunRequest(
+        suite=str(suite), test="TestCatchingUp", implementation=str(design), seed=1, limits=Limits()
+    )
+    assert run_and_explain(request).verdict is verdict
 
 
 def changed(design: Path, folder: Path, old: str, new: str) -> Path:
