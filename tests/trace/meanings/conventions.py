@@ -223,9 +223,10 @@ def _template(name):
     )
 
 
-def write_python(folder, conventions, bug=None):
+def write_python(folder, conventions, bug=None, *, has_snapshots=False):
     """Write a Raft in Python, and return its file."""
-    source = _template("conventional_raft.py.jinja").render(_template_variables(conventions), bug=bug)
+    variables = _template_variables(conventions)
+    source = _template("conventional_raft.py.jinja").render(variables, bug=bug, has_snapshots=has_snapshots)
     file = folder / "raft.py"
     file.write_text(source)
     return file

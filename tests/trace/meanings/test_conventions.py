@@ -43,12 +43,12 @@ def run_tests(lab, folder, *arguments, bug_in_go=""):
     return json.loads(report.read_text()), done.stdout
 
 
-def assert_not_accused(lab, folder):
-    report, output = run_tests(lab, folder, *TESTS, "--seed", "1")
+def assert_not_accused(lab, folder, tests=TESTS):
+    report, output = run_tests(lab, folder, *tests, "--seed", "1")
     failures = [f"{test['id']}: {test['reason']}" for test in report["tests"] if test["verdict"] != "passed"]
     findings = [finding["summary"] for finding in report["findings"]]
     assert not failures + findings, "\n".join([*failures, *findings, output])
-    assert report["checked"]["with_fields"] == len(TESTS), output
+    assert report["checked"]["with_fields"] == len(tests), output
 
 
 def outcome_of_mutant(lab, folder, test, bug_in_go=""):
@@ -75,6 +75,13 @@ def test_each_value_of_each_convention_is_drawn(drawn):
 @pytest.mark.parametrize("conventions", [*IN_PYTHON, PLAIN], ids=str)
 def test_a_correct_raft_in_python_has_no_failure_and_no_finding(tmp_path, conventions):
     assert_not_accused(write_python(tmp_path, conventions), tmp_path)
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("conventions", [*IN_PYTHON, PLAIN], ids=str)
+def test_a_correct_raft_with_snapshots_has_no_failure_and_no_finding(tmp_path, conventions):
+    lab = write_python(tmp_path, conventions, has_snapshots=True)
+    assert_not_accused(lab, tmp_path, ["TestSnapshotInstallUnCrash2D"])
 
 
 @pytest.mark.sweep(by=[lambda bug: bug.startswith("commits")])
