@@ -99,9 +99,9 @@ class Raft(Design):
         return super().start(command + 0 // (command - 16))
 """
     )
-    done = run_raftkit("test", "TestPersist12C", "--impl", "mine.py", "--seed", "1", cwd=tmp_path)
+    done = run_raftkit("test", "TestPersist12C", "--impl", "mine.py", "--seed", "4", cwd=tmp_path)
     assert "ZeroDivisionError" in done.stdout
-    failure = tmp_path / ".raftkit/runs/last/TestPersist12C-1"
+    failure = tmp_path / ".raftkit/runs/last/TestPersist12C-4"
     screens = session(failure, "continue; " * 200, "--break-on", "request_vote")
     times = [float(time) for time in re.findall(r"-- t=(\S+)s: ", "".join(screens))]
     assert len(times) > 1
