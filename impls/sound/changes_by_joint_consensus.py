@@ -27,7 +27,7 @@ class Raft(Complete):
         return super()._is_majority(servers) and (not old or 2 * len(set(old) & set(servers)) > len(old))
 
     def _may_stand(self) -> bool:
-        configurations = self._members(), self.log.members_at(self.commit_index)
+        configurations = self.log.members_since(self.commit_index)
         return any(self._me in (*members.voters, *members.old_voters) for members in configurations)
 
     def _after_commit(self) -> None:
