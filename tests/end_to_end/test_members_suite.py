@@ -233,6 +233,52 @@ def test_a_restart_is_not_blamed_for_members_that_went_wrong_later(tmp_path: Pat
     assert cause_of(result) == "members_not_from_log"
 
 
+# No server of the first configuration is left. The leader removes itself, and restarts before anybody has heard of it.
+LATE_VOTER_IS_REMOVED = (
+    "{change_members: {voters: [3]}}, {crash: [0, 1, 2]}, {change_members: {voters: [3, 4]}}, {disconnect: 3}, "
+    "{ask_change: {server: 3, voters: [4]}}, {sleep: 100ms}, {restart: 3}, {check_majority: [3, 4]}"
+)
+
+
+@pytest.mark.slow
+def test_a_removed_server_stands_after_a_restart_although_it_was_no_first_voter(tmp_path: Path) -> None:
+    assert run_steps(tmp_path, LATE_VOTER_IS_REMOVED).verdict is Verdict.PASSED
+
+
+@pytest.mark.slow
+def test_a_candidate_is_not_called_up_to_date_if_the_old_leader_has_unsent_entries(tmp_path: Path) -> None:
+    steps = LATE_VOTER_IS_REMOVED.replace("{sleep: 100ms}, ", "")
+    failure = run_steps(tmp_path, steps, "mutants/stands_only_as_a_voter.py").failure
+    assert failure.kind == "MajorityStandsStill"
+    assert failure.explanation.cause != "non_voter_refuses_vote"
+
+
+FORGETS_CHANGES_IN_BETWEEN = """
+    def _may_stand(self):
+        configurations = self._members(), self.log.members_at(self.commit_index)
+        return any(self._me in (*members.voters, *members.old_voters) for members in configurations)
+"""
+
+
+@pytest.mark.nightly
+def test_a_server_that_was_removed_under_an_earlier_leader_is_not_blamed(tmp_path: Path) -> None:
+    shutil.copy(impls_dir() / DESIGNS[1], tmp_path)
+    file = changed(tmp_path, "sound/lets_new_servers_catch_up.py", FORGETS_CHANGES_IN_BETWEEN)
+    # With this seed, S1 removes itself in term 1, and S4 in term 3. Only S4 is needed.
+    request = RunRequest(
+        suite=str(SUITE),
+        test="TestCrashStormMembers",
+        implementation=file,
+        seed=9,
+        limits=Limits(),
+        mode=USUAL_MODE,
+        trace_file=str(tmp_path / "trace.jsonl"),
+    )
+    failure = run_and_explain(request).failure
+    assert failure.kind == "NoLeader"
+    assert failure.explanation.cause != "removed_server_does_not_stand"
+
+
 @pytest.mark.slow
 def test_logs_show_members_only_when_they_change(tmp_path: Path) -> None:
     run_steps(tmp_path, "{change_members: {voters: [0, 1, 2, 3]}}, {sleep: 1s}")

@@ -71,10 +71,19 @@ def _blocking_non_voter(
     sent, got = _appends_from_and_to(history, refusal.call.target)
     if all(_end_of(call) <= candidate_end for call in (*sent, *got)):
         # Nothing that it ever sent or was sent makes its log more up to date than the candidate's.
-        yield _non_voter_refuses_cause(history, refusal, report, since)
-    elif sent and _end_of(sent[-1]) > candidate_end and _may_be_open(history, report):
+        # But the leader of the candidate's last term may have crashed with entries that it never sent.
+        if not any(call.term == candidate_end[0] for call in sent):
+            yield _non_voter_refuses_cause(history, refusal, report, since)
+        return
+    has_last_entry = sent and _end_of(sent[-1]) > candidate_end and not _has_later_leader(history, sent[-1])
+    if has_last_entry and _may_be_open(history, report):
         # It has removed itself as the leader, and only it has that entry. So only it can win (Figure 4.6).
         yield _removed_server_starts_no_election_cause(history, refusal, report, since, sent[-1])
+
+
+def _has_later_leader(history: RunHistory, append: Call) -> bool:
+    """Whether a server has accepted a leader of a later term than that of a request."""
+    return any(call.is_accepted and (call.term or 0) > (append.term or 0) for call in history.appends)
 
 
 def _appends_from_and_to(history: RunHistory, server: int) -> tuple[list[Call], list[Call]]:
