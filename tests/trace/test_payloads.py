@@ -93,6 +93,8 @@ def test_a_world_runs_no_pickle(tmp_path):
         ("c3RhdGU=", 4),
         ({"data": "c3RhdGU="}, 4),
         ([115, 116], 4),
+        ([-115, 116], 4),
+        ({"index": 4, "state": [115, 116]}, 4),
         ([9, 1, b"state"], 4),
         ("", None),
         ([0, 0, b""], None),

@@ -97,5 +97,5 @@ class UnplacedPayloads:
         if self._key is None or not self._oracles:
             return ()
         instead = f"an AppendEntries has {self._key!s:.40}, so it may carry a snapshot as well as entries"
-        what = "an AppendEntries with only entries; or with a snapshot that ends at prev_log_index"
+        what = "an AppendEntries with only entries; or with a snapshot whose last_included_index is prev_log_index"
         return (NotJudged(what=what, instead=instead, oracles=self._oracles),)
