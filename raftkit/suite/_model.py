@@ -11,6 +11,7 @@ from raftkit.suite._background_faults import BackgroundFault
 from raftkit.suite._fields import expressions_of
 from raftkit.suite._step import Step, StepTrait, steps_with
 from raftkit.suite.expressions import COMMAND, Name
+from raftkit.suite.steps._fault_step import FaultStep
 from raftkit.suite.steps.servers import Restart
 
 NetworkKind: TypeAlias = Literal["reliable", "unreliable", "steady"]
@@ -174,9 +175,11 @@ class Test:
 
     @property
     def lines_aimed_at_install_snapshot(self) -> frozenset[int]:
-        """The lines of its faults, also in the background, that have an effect only on that RPC."""
+        """The lines whose faults, also in the background, all have an effect only on that RPC."""
         steps = [*every_step(self.steps), *(each.fault for each in self.background)]
-        return frozenset(step.place.line for step in steps if step.is_aimed_at_install_snapshot)
+        faults = [step for step in steps if isinstance(step, FaultStep)]
+        other_lines = {fault.place.line for fault in faults if not fault.is_aimed_at_install_snapshot}
+        return frozenset(fault.place.line for fault in faults) - other_lines
 
     @property
     def excuses(self) -> tuple[str, ...]:

@@ -83,7 +83,7 @@ tests:
       - check_one_leader: {save: leader}
       - disconnect: leader + 1
       - {repeat: 12, steps: [{agree: {command: random, servers: 2, retry: true}}]}
-      - FAULT
+      - {repeat: 1, steps: [{delay: {AIM, reply: false, by: 10ms}}]}
       - connect: leader + 1
       - agree: {command: random, servers: all, retry: true}
 """
@@ -94,6 +94,7 @@ tests:
     [
         (APPENDS_SNAPSHOTS, "rpc: install_snapshot", Verdict.NOT_APPLICABLE),
         (APPENDS_SNAPSHOTS, "rpc: other", Verdict.VACUOUS),
+        (APPENDS_SNAPSHOTS, "rpc: other, by: 1ms}}, {delay: {rpc: install_snapshot", Verdict.VACUOUS),
         (REFERENCE, "rpc: install_snapshot", Verdict.PASSED),
         (REFERENCE, "rpc: install_snapshot, to: leader", Verdict.VACUOUS),
     ],
@@ -102,7 +103,7 @@ def test_a_fault_of_install_snapshot_does_not_apply_where_snapshots_travel_other
     tmp_path: Path, design: Path, aim: str, verdict: Verdict
 ) -> None:
     suite = tmp_path / "own.yaml"
-    suite.write_text(CATCHING_UP.replace("FAULT", f"delay: {{{aim}, reply: false, by: 10ms}}"))
+    suite.write_text(CATCHING_UP.replace("AIM", aim))
     request = RunRequest(
         suite=str(suite), test="TestCatchingUp", implementation=str(design), seed=1, limits=Limits()
     )
