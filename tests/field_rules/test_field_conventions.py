@@ -136,7 +136,12 @@ def test_a_first_leader_without_an_election_fails_only_if_another_server_stands_
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("raft", "verdict"), [(FIXED_LEADER, Verdict.PASSED), ("appoints_itself", Verdict.VACUOUS)]
+    ("raft", "verdict"),
+    [
+        (FIXED_LEADER, Verdict.PASSED),
+        ("appoints_itself", Verdict.VACUOUS),
+        (FIXED_LEADER | {"reply.vote_granted:": "False:"}, Verdict.VACUOUS),
+    ],
 )
 def test_only_a_safe_fixed_leader_counts_as_elected(tmp_path, raft, verdict):
     test = default_tests()["TestInitialElection2A"]

@@ -5,20 +5,21 @@ show that: the leader's first message may only have come before any election tim
 start without the leader, and show in which term they stand.
 """
 
+from collections.abc import Callable
 from dataclasses import replace
 
 from raftkit.model import Failure
 from raftkit.runner.side_runs.restarted_copy import RestartedCopy
 from raftkit.trace import Event, RpcSent
-from raftkit.trace.calls import read_request
-from raftkit.trace.messages import VoteRequest
+from raftkit.trace.calls import Call, read_request
 
 
 def with_rival(unelected: Failure, servers: int, side_run: RestartedCopy) -> Failure | None:
     """Return the failure of an unelected leader, if another server stands in its term or an earlier one."""
     leader, term = unelected.servers[0], unelected.term
     assert term is not None
-    rival = _first_ballot_without(leader, servers, side_run)
+    calls = _requests_without(leader, servers, side_run, until=lambda call: call.ballot is not None)
+    rival = next((call.ballot for call in calls if call.ballot), None)
     if rival is None or rival.term > term:
         return None
     witness = (
@@ -28,18 +29,23 @@ def with_rival(unelected: Failure, servers: int, side_run: RestartedCopy) -> Fai
 
 
 def is_fixed_leader(leader: int, term: int, servers: int, side_run: RestartedCopy) -> bool:
-    """Whether the other servers do hold elections, but leave that term to this leader."""
-    ballot = _first_ballot_without(leader, servers, side_run)
-    return ballot is not None and ballot.term > term
+    """Whether the other servers can elect a leader, and leave that term to this one."""
+    calls = _requests_without(leader, servers, side_run, until=lambda call: call.leadership is not None)
+    terms_of_ballots = [call.ballot.term for call in calls if call.ballot]
+    has_leader = any(call.leadership for call in calls)
+    return has_leader and bool(terms_of_ballots) and min(terms_of_ballots) > term
 
 
-def _first_ballot_without(leader: int, servers: int, side_run: RestartedCopy) -> VoteRequest | None:
-    ballots: list[VoteRequest] = []
+def _requests_without(
+    leader: int, servers: int, side_run: RestartedCopy, *, until: Callable[[Call], bool]
+) -> list[Call]:
+    """Start the other servers, and return what they send, up to the request that is waited for."""
+    calls: list[Call] = []
 
     def on_sent(event: Event) -> None:
         assert isinstance(event, RpcSent)
-        if ballot := read_request(event).ballot:
-            ballots.append(ballot)
+        calls.append(read_request(event))
+        if until(calls[-1]):
             side_run.is_over = True
 
     def begin() -> None:
@@ -49,4 +55,4 @@ def _first_ballot_without(leader: int, servers: int, side_run: RestartedCopy) ->
 
     side_run.trace.subscribe(on_sent, RpcSent)
     side_run.run(begin)
-    return ballots[0] if ballots else None
+    return calls
