@@ -39,11 +39,6 @@ APPS = {
         "",
     ),
 }
-SHOWN_AS = {
-    "with_tcp": "CommittedWithoutMajority",
-    "with_grpc": "CommittedWithoutMajority",
-    "with_fastapi": "AppliedUncommitted",
-}
 """What a leader that commits alone fails with."""
 
 
@@ -80,7 +75,7 @@ def test_an_example_with_nonsense_names_plugs_in_and_its_bug_fails(plug_in, chil
     assert (sound.verdict, sound.commits, sound.not_judged) == (Verdict.PASSED, 2, ())
     node = tmp_path / "node.py"
     node.write_text(node.read_text().replace("[-self.majority]", "[-1]"))
-    assert run_steps(child, tmp_path, AGREE).failure.kind == SHOWN_AS[example]
+    assert run_steps(child, tmp_path, AGREE).failure.kind == "CommittedWithoutMajority"
 
 
 def test_variables_with_the_usual_names_lose_against_those_that_behave(plug_in):
