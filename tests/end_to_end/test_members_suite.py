@@ -240,12 +240,12 @@ LATE_VOTER_IS_REMOVED = (
 )
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_removed_server_stands_after_a_restart_although_it_was_no_first_voter(tmp_path: Path) -> None:
     assert run_steps(tmp_path, LATE_VOTER_IS_REMOVED).verdict is Verdict.PASSED
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_candidate_is_not_called_up_to_date_if_the_old_leader_has_unsent_entries(tmp_path: Path) -> None:
     steps = LATE_VOTER_IS_REMOVED.replace("{sleep: 100ms}, ", "")
     failure = run_steps(tmp_path, steps, "mutants/stands_only_as_a_voter.py").failure

@@ -140,7 +140,9 @@ def test_a_first_leader_without_an_election_fails_only_if_another_server_stands_
     [
         (FIXED_LEADER, Verdict.PASSED),
         ("appoints_itself", Verdict.VACUOUS),
-        (FIXED_LEADER | {"reply.vote_granted:": "False:"}, Verdict.VACUOUS),
+        pytest.param(
+            FIXED_LEADER | {"reply.vote_granted:": "False:"}, Verdict.VACUOUS, marks=pytest.mark.nightly
+        ),
     ],
 )
 def test_only_a_safe_fixed_leader_counts_as_elected(tmp_path, raft, verdict):

@@ -52,7 +52,8 @@ def test_an_example_passes_and_says_what_that_covers(tmp_path, example):
 )  # fmt: skip
 def test_a_planted_bug_is_named(tmp_path, example, changes, test, line):
     # A handler without `async` runs in a thread. With seed 1, its save collides with that of the event loop.
-    done, _ = report_of(changed_example(tmp_path, example, changes), test, seed=2)
+    seed = 2 if "async def request_vote" in changes else 1
+    done, _ = report_of(changed_example(tmp_path, example, changes), test, seed=seed)
     named = [each for each in done.stdout.splitlines() if each.lstrip().startswith((">", "1 defect"))]
     assert done.returncode == 1
     # The mark is on the wrong write or reply. The line that has led to it is shown above.
