@@ -104,3 +104,17 @@ def test_a_world_runs_no_pickle(tmp_path):
 def test_a_snapshot_in_front_of_the_entries_may_be_text_or_numbers(snapshot, index):
     args = APPEND | {"snapshot": snapshot, "last_included_index": 4}
     assert read_request(RpcSent(0, 1, 0, 1, "append_entries", 10, args)).snapshot_index == index
+
+
+@pytest.mark.parametrize(
+    ("extra", "may_be_snapshot"),
+    [
+        ({"metadata": {"acked": [0, 1, 2]}}, False),
+        ({"meta_data": {"trace": "a1b2"}}, False),
+        ({"data": {"servers": [0, 1, 2]}}, False),
+        ({"data": {"state": [0, 1, 2]}}, True),
+    ],
+)
+def test_metadata_beside_the_entries_is_no_snapshot(extra, may_be_snapshot):
+    call = read_request(RpcSent(0, 1, 0, 1, "append_entries", 10, APPEND | extra))
+    assert call.may_bring_data is may_be_snapshot
