@@ -155,6 +155,19 @@ def test_only_a_safe_fixed_leader_counts_as_elected(tmp_path, raft, verdict):
 
 
 @pytest.mark.nightly
+def test_a_fixed_leader_of_two_counts_as_elected_although_the_other_cannot_win(tmp_path):
+    suite = tmp_path / "two.yaml"
+    suite.write_text(
+        "part: own\ntests:\n  TestTwo: {servers: 2, must_happen: [leader_elected], steps: [check_one_leader]}\n"
+    )
+    implementation = str(raft_of(FIXED_LEADER, tmp_path))
+    request = RunRequest(
+        suite=str(suite), test="TestTwo", implementation=implementation, seed=1, limits=Limits()
+    )
+    assert run_and_explain(request).verdict is Verdict.PASSED
+
+
+@pytest.mark.nightly
 def test_a_chaos_test_without_an_election_passes_with_a_fixed_leader(tmp_path):
     test, implementation = default_tests()["TestSwarm3"], str(raft_of(FIXED_LEADER, tmp_path))
     request = RunRequest(

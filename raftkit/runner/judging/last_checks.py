@@ -37,7 +37,7 @@ def judge_after_last_step(run: SimulatedRun) -> Judgement:
 
 
 def _accept_fixed_first_leader(run: SimulatedRun) -> None:
-    """Count a first leader as elected if the design gives it all votes from the start. A stub gets no such credit."""
+    """Count a first leader as elected if the design gives it all votes from the start."""
     facts = run.oracle_runner.facts
     if facts.unelected_leader is None:
         return

@@ -29,11 +29,13 @@ def with_rival(unelected: Failure, servers: int, side_run: RestartedCopy) -> Fai
 
 
 def is_fixed_leader(leader: int, term: int, servers: int, side_run: RestartedCopy) -> bool:
-    """Whether the other servers can elect a leader, and leave that term to this one."""
+    """Whether the other servers leave that term to this leader, and one of them comes to lead if it can."""
     calls = _requests_without(leader, servers, side_run, until=lambda call: call.leadership is not None)
     terms_of_ballots = [call.ballot.term for call in calls if call.ballot]
-    has_leader = any(call.leadership for call in calls)
-    return has_leader and bool(terms_of_ballots) and min(terms_of_ballots) > term
+    are_a_majority = servers > 2
+    if are_a_majority and not any(call.leadership for call in calls):
+        return False
+    return bool(terms_of_ballots) and min(terms_of_ballots) > term
 
 
 def _requests_without(

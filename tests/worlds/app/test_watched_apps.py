@@ -39,7 +39,6 @@ APPS = {
         "",
     ),
 }
-"""What a leader that commits alone fails with."""
 
 
 @pytest.fixture
