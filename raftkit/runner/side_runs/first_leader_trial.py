@@ -29,11 +29,14 @@ def with_rival(unelected: Failure, servers: int, side_run: RestartedCopy) -> Fai
 
 
 def is_fixed_leader(leader: int, term: int, servers: int, side_run: RestartedCopy) -> bool:
-    """Whether the other servers leave that term to this leader, and one of them comes to lead if it can."""
+    """Whether the other servers stand only in later terms, and one of them becomes the leader.
+
+    In a cluster of two, the other server cannot win alone, so it only has to stand.
+    """
     calls = _requests_without(leader, servers, side_run, until=lambda call: call.leadership is not None)
     terms_of_ballots = [call.ballot.term for call in calls if call.ballot]
-    are_a_majority = servers > 2
-    if are_a_majority and not any(call.leadership for call in calls):
+    others_can_win = servers > 2
+    if others_can_win and not any(call.leadership for call in calls):
         return False
     return bool(terms_of_ballots) and min(terms_of_ballots) > term
 
