@@ -8,8 +8,8 @@
     DIR/feedback.zip                                    the students' reports, for Canvas and Moodle to hand out
     DIR/decisions.yaml                                  what the staff decides; raftkit adds only comments to it
     DIR/decided.json                                    which submission each of those lines was about
-    DIR/students/KEY/junit.xml                          for one student: what the rubric lets it see
-    DIR/students/KEY/results.json                       for Gradescope, which hides what is marked as hidden
+    DIR/students/NAME/junit.xml                         for one student: what the rubric lets it see
+    DIR/students/NAME/results.json                      for Gradescope, which hides what is marked as hidden
     DIR/evidence/KEY/submission/                        what that student handed in, as it was run
     DIR/evidence/KEY/traces/TEST-SEED/                  one failure of a test: trace.jsonl and result.json
     DIR/evidence/KEY/message_check.json                 whether its servers got their commands by messages
@@ -269,7 +269,7 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
 
     Attributes:
         student: The submission's name without its ending, which names the student. Untrusted.
-        key: The name of the student's folders: letters, digits, ``-`` and ``_``, unlike all others.
+        key: The name of the student's evidence: letters, digits, ``-`` and ``_``, unlike all others.
         points: The sum of the parts; None when one of them is.
         parts: By the rubric's order.
         tests: By the rubric's order.
@@ -283,6 +283,8 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
         id: The number by which the course's system knows the student; empty where the delivery tells none.
         login: As above.
         email: As above.
+        number: The student's number in the roster.
+        report_name: What the roster calls the student, as a folder's name; empty without a row there.
         handed_in: SHA-256 of each file as it was handed in, by its name.
         feedback_name: What the system calls a file that goes back to this student.
         decision: What the staff has decided, which ``points`` follow; empty where nothing was.
@@ -314,6 +316,8 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     id: str = ""
     login: str = ""
     email: str = ""
+    number: str = ""
+    report_name: str = ""
     handed_in: dict[str, str] = {}
     feedback_name: str = ""
     decision: str = ""
@@ -327,6 +331,11 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     apart_only: ApartOnly | None = None
     late_days: int | None = None
     kept_mark: str = ""
+
+    @property
+    def report_folder(self) -> str:
+        """The student's folder in ``students/``."""
+        return self.report_name or self.key
 
     @property
     def total_limit_note(self) -> str:

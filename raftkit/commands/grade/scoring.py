@@ -351,6 +351,8 @@ def identity_of(person: Person) -> dict[str, Any]:
         "id": person.id,
         "login": person.login,
         "email": person.email,
+        "number": person.number,
+        "report_name": person.report_name,
         "feedback_name": person.feedback_name,
     }
 

@@ -42,7 +42,7 @@ def write_student(grade: StudentGrade, title: str, folder: Path) -> None:
     Raises:
         OSError: They cannot be written.
     """
-    own = folder / STUDENTS / grade.key
+    own = folder / STUDENTS / grade.report_folder
     own.mkdir(parents=True, exist_ok=True)
     AtomicFile(own / "results.json").write_value(gradescope_results(grade))
     AtomicFile(own / "junit.xml").write(junit_report(grade, title))

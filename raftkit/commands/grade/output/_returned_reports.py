@@ -27,7 +27,7 @@ def returned_reports(book: Gradebook, students: Path) -> bytes:
     data = io.BytesIO()
     with zipfile.ZipFile(data, "w", zipfile.ZIP_DEFLATED) as archive:
         for grade in book.students:
-            page = students / grade.key / STUDENT_PAGE
+            page = students / grade.report_folder / STUDENT_PAGE
             if grade.feedback_name and page.is_file():
                 text = _TO_THE_TIMELINE.sub(_WITHOUT_LINK, page.read_text(encoding="utf-8"))
                 name = zipfile.ZipInfo(grade.feedback_name + STUDENT_PAGE, _PACKED_AT)

@@ -10,7 +10,13 @@ from pathlib import Path
 
 from raftkit.commands.grade.people.matching import RosterRow, find_rows, group_name, number_in, rows_by_number
 from raftkit.commands.grade.people.moodle_dates import DateCells
-from raftkit.commands.grade.submissions.submission import Person, Submission, key_for, text_of
+from raftkit.commands.grade.submissions.submission import (
+    Person,
+    Submission,
+    key_for,
+    report_name_for,
+    text_of,
+)
 from raftkit.commands.grade.tables import (
     TableError,
     letters_of,
@@ -373,6 +379,8 @@ class Roster:
         return replace(
             person,
             name=row.name or person.name,
+            number=row.number,
+            report_name=report_name_for(self._any_name(place), row.number or row.login or row.email),
             id=person.id or (row.number if self._has_own_numbers else ""),
             login=person.login or row.login,
             email=person.email or row.email,

@@ -25,7 +25,7 @@ MOST_FILES = 5
 
 
 def write_student_page(grade: StudentGrade, title: str, folder: Path) -> None:
-    """Write ``students/KEY/report.html`` below a grading's folder, and the timeline of one failure beside it.
+    """Write ``students/NAME/report.html`` below a grading's folder, and the timeline of one failure beside it.
 
     Args:
         grade: The student, with all that is known: what the rubric hides is left out here.
@@ -34,7 +34,7 @@ def write_student_page(grade: StudentGrade, title: str, folder: Path) -> None:
         OSError: It cannot be written.
     """
     seen = redact_for_student(grade)
-    page = folder / "students" / seen.key / STUDENT_PAGE
+    page = folder / "students" / seen.report_folder / STUDENT_PAGE
     page.parent.mkdir(parents=True, exist_ok=True)
     found = student_problems(seen)
     content = render_page(
