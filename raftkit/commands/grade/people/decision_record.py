@@ -104,6 +104,7 @@ def read_records(
         GradeError: A record is damaged.
     """
     share = {person.key for one in prepared for person in one.submission.people}
+    share |= {one.submission.key for one in prepared}
     return _record_in(folder, prepared), {each.resolve(): _record_in(each, prepared) for each in join}, share
 
 
@@ -132,6 +133,12 @@ def _record_in(folder: Path, prepared: Sequence[UnpackedSubmission]) -> Decision
         ) from None
     if book is not None:
         listed = {key for grade in book.students for key in record_keys(grade)}
+        # A name in the download that is no student has no row, but the staff has seen its work.
+        listed |= {
+            f"key {one.submission.key}"
+            for one in prepared
+            if listed.intersection(record_keys(one.submission.people[0]))
+        }
         record.shown = {
             key: work for key, work in record.shown.items() if key in listed
         }  # not another share's

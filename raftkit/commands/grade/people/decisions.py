@@ -23,7 +23,7 @@ from raftkit.commands.grade.people.decision_record import (
     record_keys,
 )
 from raftkit.commands.grade.people.decisions_table import decisions_in
-from raftkit.commands.grade.people.groups import join_groups, people_called, submission_of
+from raftkit.commands.grade.people.groups import PeopleByName, by_person, join_groups, submission_of
 from raftkit.commands.grade.people.late_days import LateRule
 from raftkit.commands.grade.people.roster import Roster
 from raftkit.commands.grade.people.stamps import NOTHING, dates_of, files_part, files_stamp, with_subject
@@ -65,7 +65,9 @@ class Decisions:
         self._lines: list[Decision] = []
         self._class_lines: list[Decision] = []
         self._people: list[Person] = []
+        self._index = PeopleByName(())
         self._deadline: datetime | None = None
+        self._roster: Roster | None = None
         # The rest is by the keys of people.
         self._own_work: dict[str, Submission] = {}
         self._graded_work: dict[str, Submission] = {}
@@ -99,6 +101,7 @@ class Decisions:
         tests: Collection[str] = (),
         *,
         deadline: datetime | None = None,
+        roster: Roster | None = None,
         add_dates: Callable[[Submission], Submission] = lambda one: one,
     ) -> list[Submission]:
         """Return the submissions with the decisions applied: the attempt that counts, and the groups.
@@ -110,7 +113,7 @@ class Decisions:
             SuiteError: A name matches no student or several, there is no such attempt or test, or two lines
                 contradict each other.
         """
-        self._deadline, self._add_dates = deadline, add_dates
+        self._deadline, self._roster, self._add_dates = deadline, roster, add_dates
         self._lines = [_with_rubric_names(line, tests) for line in self._lines]
         self._doubted = [_with_rubric_names(line, tests) for line in self._doubted]
         return self._apply([replace(one, stamp=files_stamp(one)) for one in submissions])
@@ -121,37 +124,59 @@ class Decisions:
         Raises:
             SuiteError: They contradict a line that is there.
         """
-        names = {name.text for line in lines for name in (line.who, *line.group)}
-        named = (work for key, work in self._graded_work.items() if self._names.get(key) in names)
+        names = (name.text for line in lines for name in (line.who, *line.group))
+        named = (self._graded_work[person.key] for name in names for person in self._index.called(name))
         keys = [person.key for work in named for person in work.people]
         trial = Decisions()
-        trial._deadline, trial._add_dates = self._deadline, self._add_dates
+        trial._deadline, trial._roster, trial._add_dates = self._deadline, self._roster, self._add_dates
         trial._lines = [*{id(line): line for key in keys for line in self._lines_of[key]}.values(), *lines]
         own = {self._own_work[key].key: self._own_work[key] for key in keys}
         return trial, trial._apply(list(own.values())) if own else []
 
     def _apply(self, submissions: Sequence[Submission]) -> list[Submission]:
         self._people = [person for one in submissions for person in one.people]
-        self._own_work = _by_person(submissions)
-        joined = join_groups(submissions, self._lines)
+        self._index = PeopleByName(self._people)
+        self._own_work = by_person(submissions)
+        joined = join_groups(submissions, self._index, self._lines)
         self._assign_lines(joined)
         found = [self._add_dates(self._with_chosen_code(one)) for one in joined]
-        self._graded_work = _by_person(found)
+        self._graded_work = by_person(found)
         self._sums = {
             key: add_up([line for line in lines if self.counts(line, key)])
             for key, lines in self._lines_of.items()
         }
-        return found
+        return list(map(self._without_stand_ins, found))
+
+    def _stand_ins(self, one: Submission) -> list[Person]:
+        """Return its authors who are only names in the download: the staff has said whose work theirs is."""
+        roster = self._roster
+        if roster is None or not any(map(roster.has, one.people)):
+            return []
+        return [
+            person for person in one.people if not any(map(roster.has, self._own_work[person.key].people))
+        ]
+
+    def _without_stand_ins(self, one: Submission) -> Submission:
+        if not (stand_ins := self._stand_ins(one)):
+            return one
+        return replace(
+            one,
+            people=tuple(person for person in one.people if person not in stand_ins),
+            submitted_by=one.key,
+            notes=(*one.notes, f"submitted as {', '.join(person.name for person in stand_ins)}"),
+        )
 
     def _assign_lines(self, submissions: Sequence[Submission]) -> None:
-        named = [(line, people_called(self._people, line.who.text)) for line in self._lines]
+        named = [(line, self._index.called(line.who.text)) for line in self._lines]
         heads = {person for line, people in named if line.group for person in people}
         self._lines_of = {person.key: [] for person in self._people}
+        work = by_person(submissions)
         for line, people in named:
-            authors = submission_of(submissions, line.who).people
+            one = submission_of(work, self._index, line.who)
             # The name before `group` stands for the group. But the list offers a stamped line for each member.
             is_for_group = bool(line.group) or (not line.about and heads.issuperset(people))
-            for person in authors if is_for_group else people:
+            is_for_stand_in = set(people) <= set(self._stand_ins(one))
+            for person in one.people if is_for_group or is_for_stand_in else people:
                 self._lines_of[person.key].append(line)
 
     def _with_chosen_code(self, one: Submission) -> Submission:
@@ -203,11 +228,13 @@ class Decisions:
             today = ShownWork(own=self.own_stamp(person.key), graded=self.dated_stamp(person.key))
             self.record.shown |= dict.fromkeys(record_keys(person), today)
             seen[person.key] = earlier.last_shown(person) or today
+        seen_in = {folder: seen | self._shown_in(other) for folder, other in joined.items()}
         for line in self._lines:
             # An assistant has seen the submission in that share, even if the teacher has graded a newer one.
-            source = joined.get(Path(line.who.place.file).parent, earlier)
+            folder = Path(line.who.place.file).parent
+            source = joined.get(folder, earlier)
             subjects = source.lines.get(line.identity) or earlier.lines.get(line.identity)
-            self.record.lines[line.identity] = subjects or self._subjects(line, seen | self._shown_in(source))
+            self.record.lines[line.identity] = subjects or self._subjects(line, seen_in.get(folder, seen))
         at_first = [[personal_stamp(key, seen[key].own) for key in sorted(share) if key in seen]]
         for line in self._class_lines:
             covered = self.record.covered.setdefault(self._record_key(line), [])
@@ -242,9 +269,12 @@ class Decisions:
 
     def _subjects(self, line: Decision, seen: Mapping[str, ShownWork]) -> list[str]:
         """Return the stamps that a new line is about. One about several people also gets each one's own."""
-        named = people_called(self._people, line.who.text)
+        named = self._index.called(line.who.text)
         members = self._graded_work[named[0].key].people if line.group else ()
         graded = [seen[person.key].graded for person in named]
+        if line.points is None and files_part(graded[0]) == NOTHING and line.values:
+            # Late days or a deduction mean nothing without a submission, so the line is about the one that has come.
+            graded = [self.dated_stamp(person.key) for person in named]
         return graded + [personal_stamp(person.key, seen[person.key].own) for person in members]
 
     def _is_current(self, line: Decision, key: str) -> bool:
@@ -323,9 +353,7 @@ class Decisions:
         if person.key not in self._names:
             names = person.id, person.login, person.name, person.email, person.key, *person.aliases
             own = (
-                name
-                for name in names
-                if folded(name) != WHOLE_CLASS and people_called(self._people, name) == [person]
+                name for name in names if folded(name) != WHOLE_CLASS and self._index.called(name) == [person]
             )
             self._names[person.key] = next((name for name in own if "\\" not in yaml_text(name)), person.key)
         return yaml_text(self._names[person.key])
@@ -345,10 +373,6 @@ def read_decisions(path: Path) -> tuple[list[Decision], list[str]]:
     is_table = ".csv" in path.name.lower()
     entries, ignored = decisions_in(path, FIELDS) if is_table else (entries_in(path, FIELDS), [])
     return [read_decision(key, body) for key, body in entries], ignored
-
-
-def _by_person(submissions: Sequence[Submission]) -> dict[str, Submission]:
-    return {person.key: one for one in submissions for person in one.people}
 
 
 def _with_rubric_names(line: Decision, tests: Collection[str]) -> Decision:

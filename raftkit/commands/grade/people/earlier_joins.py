@@ -14,7 +14,7 @@ from raftkit.commands.grade.people.decision import Decision
 from raftkit.commands.grade.people.decision_files import DecisionFiles, with_joined
 from raftkit.commands.grade.people.decision_record import record_keys
 from raftkit.commands.grade.people.decisions import read_decisions
-from raftkit.commands.grade.people.groups import people_called
+from raftkit.commands.grade.people.groups import PeopleByName
 from raftkit.commands.grade.submissions.submission import Person
 from raftkit.support.paths import relative_path
 
@@ -23,9 +23,9 @@ def refuse_lost_lines(files: DecisionFiles, people: Sequence[Person]) -> None:
     """Raise SuiteError if a grading would replace the copy of a line about a student of another share."""
     for copy, folder in files.copies.items():
         name, graded = relative_path(str(folder)), _graded_in(folder, people)
-        others = [person for person in people if person not in graded]
+        others = PeopleByName(set(people) - set(graded))
         for line in _lines_only_in(with_joined(copy), [*files.own, *files.joined]) if graded else ():
-            if people_called(others, line.who.text):
+            if others.called(line.who.text):
                 raise line.who.place.error(
                     f"joining {name} would drop this line, although {name} has not graded this student",
                     advice=f"if {name} holds another assistant's results, rename it; otherwise, delete the line",
@@ -36,9 +36,9 @@ def maybe_withdrawn(files: DecisionFiles, people: Sequence[Person]) -> Iterator[
     """Yield the copied lines about students whom a grading that is joined now has graded without them."""
     originals = [*files.own, *(file for file in files.joined if file.parent in files.join)]
     for folder in files.copies.values():
-        graded = _graded_in(folder, people)
+        graded = PeopleByName(_graded_in(folder, people))
         for line in _lines_only_in(files.joined, [*originals, *with_joined(folder)]):
-            if people_called(graded, line.who.text):
+            if graded.called(line.who.text):
                 yield line
 
 

@@ -1,6 +1,6 @@
 """Finds the people whom a decision names, and joins the submissions of those who have worked together."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from raftkit.commands.grade.people.decision import Decision, contradiction
@@ -9,32 +9,53 @@ from raftkit.commands.grade.tables import words_of
 from raftkit.suite.yaml_document import Scalar
 
 
-def people_called(people: Sequence[Person], name: str) -> list[Person]:
-    """Return the people with exactly this name; else with the same words, in any order; else with this alias."""
-    return (
-        [person for person in people if folded(name) in person.names]
-        or [person for person in people if words_of(name) and words_of(name) == words_of(person.name)]
-        or [person for person in people if name and folded(name) in map(folded, person.aliases)]
-    )
+class PeopleByName:
+    """Finds people by the name with which a decision begins."""
+
+    def __init__(self, people: Iterable[Person]) -> None:
+        self._by_name: dict[str, list[Person]] = {}
+        self._by_words: dict[str, list[Person]] = {}
+        self._by_alias: dict[str, list[Person]] = {}
+        for person in people:
+            for name in person.names:
+                self._by_name.setdefault(name, []).append(person)
+            if words := words_of(person.name):
+                self._by_words.setdefault(words, []).append(person)
+            for alias in {folded(alias) for alias in person.aliases if alias}:
+                self._by_alias.setdefault(alias, []).append(person)
+
+    def called(self, name: str) -> list[Person]:
+        """Return the people with exactly this name; else with the same words, in any order; else with this alias."""
+        return (
+            self._by_name.get(folded(name))
+            or self._by_words.get(words_of(name))
+            or self._by_alias.get(folded(name), [])
+        )
 
 
-def submission_of(submissions: Sequence[Submission], name: Scalar) -> Submission:
-    """Return the submission of the student with this name.
+def by_person(submissions: Iterable[Submission]) -> dict[str, Submission]:
+    """Return the submissions by the keys of their authors."""
+    return {person.key: one for one in submissions for person in one.people}
+
+
+def submission_of(work: Mapping[str, Submission], people: PeopleByName, name: Scalar) -> Submission:
+    """Return the submission of the student with this name; ``work`` is as from :func:`by_person`.
 
     Raises:
         SuiteError: It matches no student, or several.
     """
-    called = people_called([person for one in submissions for person in one.people], name.text)
-    found = [one for one in submissions if any(person in called for person in one.people)]
+    found = {work[person.key].key: work[person.key] for person in people.called(name.text)}
     if len(found) != 1:
         raise name.place.error(
             f"`{name.text}` matches {len(found)} students" if found else f"there is no student `{name.text}`",
             advice="write the number, login, e-mail address or name as in grades.csv",
         )
-    return found[0]
+    return found.popitem()[1]
 
 
-def join_groups(submissions: Sequence[Submission], lines: Sequence[Decision]) -> list[Submission]:
+def join_groups(
+    submissions: Sequence[Submission], people: PeopleByName, lines: Sequence[Decision]
+) -> list[Submission]:
     """Return one submission for each group: that of the person before ``group``, with all members as its authors.
 
     Lines that share a person make one group, in any order.
@@ -42,12 +63,12 @@ def join_groups(submissions: Sequence[Submission], lines: Sequence[Decision]) ->
     Raises:
         SuiteError: A name is unknown, or two lines choose different work for one group.
     """
-    by_key = {one.key: one for one in submissions}
+    by_key, work = {one.key: one for one in submissions}, by_person(submissions)
     group_of = {key: frozenset([key]) for key in by_key}
     heads: dict[str, Decision] = {}
     members: set[str] = set()
     for line in (line for line in lines if line.group):
-        head, *others = (submission_of(submissions, name).key for name in (line.who, *line.group))
+        head, *others = (submission_of(work, people, name).key for name in (line.who, *line.group))
         heads.setdefault(head, line)
         members |= set(others) - {head}
         joined = group_of[head].union(*(group_of[key] for key in others))

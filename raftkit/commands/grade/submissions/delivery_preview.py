@@ -27,7 +27,11 @@ def preview(
         errors: Why submissions do not parse or build, by their keys.
     """
     told = f"downloaded from {delivery.system}" if delivery.system else "one folder or file for each student"
-    yield f"{pluralize(len(prepared), 'submission')}, {told}", "bold"
+    submitted = count_submitted(prepared)
+    absent = f"; {pluralize(len(prepared) - submitted, 'student')} submitted nothing" * (
+        submitted < len(prepared)
+    )
+    yield f"{pluralize(submitted, 'submission')}, {told}{absent}", "bold"
     for one in prepared:
         if one.implementation and not one.unreadable:
             yield f"  {_name(one)}{_implementation(one)}{_notes(one.notes)}", ""
@@ -41,6 +45,11 @@ def preview(
         more = len(delivery.nobody) - MOST_NOBODY
         names = ", ".join(delivery.nobody[:MOST_NOBODY]) + (f" and {more} more" if more > 0 else "")
         yield f"files that belong to no student: {names}", ""
+
+
+def count_submitted(prepared: Sequence[UnpackedSubmission]) -> int:
+    """Return the number that the teacher can compare with the download."""
+    return sum(bool(one.submission.attempts) for one in prepared)
 
 
 def _name(one: UnpackedSubmission) -> str:

@@ -88,19 +88,21 @@ class ClassFacts:
 
     @cached_property
     def strangers(self) -> set[Person]:
-        """Those who are not in the roster, unless the staff has said whose work theirs is."""
-        found: set[Person] = set()
-        for people in (one.submission.people for one in self.prepared):
-            unknown = [person for person in people if self.roster and not self.roster.has(person)]
-            if len(unknown) == len(people) or not any(
-                self.decisions.of(person.key).group for person in people
-            ):
-                found.update(unknown)
-        return found
+        """Those who are not in the roster."""
+        people = (person for one in self.prepared for person in one.submission.people)
+        return {person for person in people if self.roster and not self.roster.has(person)}
+
+    @cached_property
+    def absent(self) -> dict[str, Person]:
+        """The people of the roster who have submitted nothing, by their labels."""
+        people = (
+            person for one in self.prepared if not one.submission.attempts for person in one.submission.people
+        )
+        return {label(person): person for person in people if self.roster and self.roster.has(person)}
 
     def grade_of(self, one: UnpackedSubmission) -> StudentGrade | None:
         """Return the grade of its first author, if its runs have ended."""
-        return self.grades.get(one.submission.key)
+        return self.grades.get(one.submission.people[0].key)
 
     def kept_mark(self, person: Person) -> str:
         """Return what the course system has for a person, if the import leaves that alone."""
