@@ -91,6 +91,7 @@ class GradeQuestion(msgspec.Struct, frozen=True, kw_only=True):
         students: The keys of those whom it is about; empty if it is about the whole class.
         who: Their names and numbers. Untrusted, like ``text`` and ``details``.
         if_undecided: Completes the sentence "If you do nothing, ...".
+        blocks_upload: Whether the upload files leave its students out until it is decided.
     """
 
     topic: Topic
@@ -99,6 +100,7 @@ class GradeQuestion(msgspec.Struct, frozen=True, kw_only=True):
     text: str
     details: tuple[str, ...] = ()
     if_undecided: str
+    blocks_upload: bool = False
     choices: tuple[PasteChoice, ...]
 
 

@@ -11,8 +11,8 @@ from tempfile import TemporaryDirectory
 
 from raftkit.commands.grade.execution.fingerprint import ASKED_FILE, GradeError
 from raftkit.commands.grade.grading import VERSIONS
-from raftkit.commands.grade.output import STUDENTS
 from raftkit.commands.grade.output.class_files import CHECKSUMS_FILE, CLASS_FILES
+from raftkit.commands.grade.output.report_folders import REPORT_CHECKSUMS, STUDENTS
 from raftkit.commands.grade.people.decision_files import JOINED, own_files
 from raftkit.commands.grade.people.decision_record import RECORD_FILE
 from raftkit.commands.grade.staff_solution import SOLUTION
@@ -23,7 +23,7 @@ from raftkit.support.output_files import free_path, refuse_taken_names
 from raftkit.support.paths import relative_path
 from raftkit.support.submission_folder import EVIDENCE
 
-_FILES = (*CLASS_FILES, CHECKSUMS_FILE, JOURNAL_FILE, RECORD_FILE, TRIALS_FILE)
+_FILES = (*CLASS_FILES, CHECKSUMS_FILE, REPORT_CHECKSUMS, JOURNAL_FILE, RECORD_FILE, TRIALS_FILE)
 """The files that a grading replaces. The decisions are not among them: raftkit only adds its questions there."""
 _FOLDERS = (STUDENTS, EVIDENCE, VERSIONS, JOINED, SCRATCH)
 

@@ -184,7 +184,10 @@ def test_who_hands_in_anew_is_run_anew_and_nobody_else(folder: Path) -> None:
     book = graded(folder, pool, resume=True)
     assert {student for student, _, _ in pool.made} == {"bob", "dora"}
     assert [grade.points for grade in book.students] == [40, 40, None, 40]
-    assert not list((folder / "out/evidence/bob").rglob("trace.jsonl"))
+    evidence = folder / "out/evidence/bob"
+    assert {trace.relative_to(evidence).parts[0] for trace in evidence.rglob("trace.jsonl")} == {"earlier"}
+    assert (evidence / "submission/bob.py").read_text() == "mended"
+    assert (evidence / "earlier/submission/bob.py").read_text() != "mended"
 
 
 def test_points_may_change_without_a_run_and_seeds_with_a_few(folder: Path) -> None:
@@ -264,8 +267,10 @@ def test_another_python_runs_all_again_and_the_first_finds_its_runs(
             graded(folder, pool, resume=True)
         assert len(pool.made) == 3
     pool = FakePool(ENDS)
-    graded(folder, pool, resume=True)
-    assert not pool.made
+    book = graded(folder, pool, resume=True)
+    # Only the failures that a report shows are repeated, for their traces.
+    assert pool.made == [("bob", "TestInitialElection2A", 1), ("bob", "TestReElection2A", 1)]
+    assert all(test.first_failure.trace for test in book.students[1].tests)
 
 
 MINE = (

@@ -203,7 +203,7 @@ def test_an_excuse_in_canvas_stays_until_the_teacher_says_otherwise(teacher):
 
 def test_a_grade_in_the_course_system_is_asked_about_unless_it_came_from_here(teacher):
     teacher.course.marks = {"11": "40,00", "12": "35.00"}
-    assert (teacher.topics(), upload()) == (["mark"], {"11": 40, "12": 40})
+    assert (teacher.topics(), upload()) == (["mark"], {"11": 40})
     teacher.paste(0)
     teacher.lines.append("11: {minus: 1}")
     assert (teacher.topics(), upload()) == ([], {"11": 39})

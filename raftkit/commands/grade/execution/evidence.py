@@ -71,18 +71,18 @@ class EvidenceKeeper:
         self._limits, self._mode, self._calm = limits, mode, calm
 
     def keep(self, folder: Path, test: GradedTest, prepared: UnpackedSubmission, result: Result) -> None:
-        """Leave the evidence of a failure, unless that of an earlier seed is there; a vacuous run counts as the last.
+        """Leave the evidence of a failure, unless that of an earlier seed is there; other runs come after all failures.
 
         Raises:
             OSError: It cannot be written.
         """
         own = trace_folder(folder, test, result.seed)
         order = (*test.seeds, *test.other_seeds)
-        rank = (result.verdict is Verdict.VACUOUS, order.index(result.seed))
+        rank = (not result.verdict.is_failure, order.index(result.seed))
         for place, seed in enumerate(order):
             other = trace_folder(folder, test, seed)
             if seed != result.seed and is_whole(other):
-                if (kept_run(other).verdict is Verdict.VACUOUS, place) < rank:
+                if (not kept_run(other).verdict.is_failure, place) < rank:
                     return remove_run_folder(own)
                 remove_run_folder(other)
         self._leave(own, test, prepared, result)

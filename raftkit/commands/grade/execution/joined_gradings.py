@@ -1,12 +1,13 @@
 """Several people grade shares of a class, each in a folder of its own: what is known there need not be run again."""
 
 import shutil
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 import msgspec
 
-from raftkit.commands.grade.execution.evidence import MESSAGE_CHECK_FILE, TRACES
+from raftkit.commands.grade.execution.earlier_evidence import digest_in
+from raftkit.commands.grade.execution.evidence import MESSAGE_CHECK_FILE, TRACES, evidence_folder
 from raftkit.commands.grade.execution.fingerprint import ResumeFingerprint, read_fingerprint
 from raftkit.commands.grade.execution.journal import read_journal
 from raftkit.runs.batch.record.journal import JOURNAL_FILE
@@ -14,13 +15,16 @@ from raftkit.support.files import AtomicFile
 from raftkit.support.submission_folder import EVIDENCE
 
 
-def join_gradings(folder: Path, others: Sequence[Path], fingerprint: ResumeFingerprint) -> None:
+def join_gradings(
+    folder: Path, others: Sequence[Path], fingerprint: ResumeFingerprint, digests: Mapping[str, str]
+) -> None:
     """Take over the runs of other gradings with today's simulator, and the failures that they have kept.
 
     Args:
         folder: Where this grading is, which has begun.
         others: Folders of others, by the same rubric; the place of its suites may differ.
         fingerprint: What this one was asked for.
+        digests: Those of today's submissions, by their keys.
 
     Raises:
         GradeError: One is no grading.
@@ -39,7 +43,9 @@ def join_gradings(folder: Path, others: Sequence[Path], fingerprint: ResumeFinge
                 line = msgspec.json.encode(msgspec.structs.replace(entry, test=same.get(entry.test, "")))
                 lines += [] if line in known else [line]
                 known.add(line)
-        _copy_traces(other, folder)
+        for key, digest in digests.items():
+            if digest_in(evidence_folder(other, key)) == digest:
+                _copy_traces(other, folder, key)
         _copy_message_checks(other, folder)
     AtomicFile(journal).write(b"".join(line + b"\n" for line in lines))
 
@@ -54,8 +60,8 @@ def _same_tests(theirs: ResumeFingerprint, ours: ResumeFingerprint) -> dict[str,
     }
 
 
-def _copy_traces(source: Path, target: Path) -> None:
-    for traces in sorted((source / EVIDENCE).glob(f"*/{TRACES}/*")):
+def _copy_traces(source: Path, target: Path, key: str) -> None:
+    for traces in sorted(evidence_folder(source, key).glob(f"{TRACES}/*")):
         copy = target / traces.relative_to(source)
         if not copy.exists() and not traces.is_symlink():
             shutil.copytree(traces, copy, symlinks=True)

@@ -253,6 +253,10 @@ class GradingJournal(KnownRuns):
         self._lines = {key: line for key, line in self._lines.items() if not line.is_repeated(again=again)}
         self._journal = Journal(folder / JOURNAL_FILE)
 
+    def repeat(self, line: JournalEntry) -> None:
+        """Let a run count as not made. Its line stays in the file."""
+        del self._lines[_key(line)]
+
     def note_sample(self, claims: list[JournalEntry], sample: list[JournalEntry]) -> None:
         """Append which claims are repeated and, only then, which are accepted: a kill between them accepts none.
 

@@ -8,11 +8,17 @@ from raftkit.commands.grade.output._junit import junit_report
 from raftkit.commands.grade.output._returned_reports import FEEDBACK_FILE, returned_reports
 from raftkit.commands.grade.output._tables import number
 from raftkit.commands.grade.output.class_files import IMPORT_FILE, TABLES, write_class_files
-from raftkit.commands.grade.output.pages import CLASS_PAGE, class_page, write_student_page
+from raftkit.commands.grade.output.pages import (
+    CLASS_PAGE,
+    STUDENT_PAGE,
+    TIMELINE,
+    class_page,
+    write_student_page,
+)
+from raftkit.commands.grade.output.report_folders import STUDENTS, note_reports
 from raftkit.commands.grade.people.roster import Roster
+from raftkit.commands.grade.upload import uploaded_grades
 from raftkit.support.files import AtomicFile
-
-STUDENTS = "students"
 
 
 def write_class(book: Gradebook, folder: Path, roster: Roster | None = None) -> dict[str, str]:
@@ -28,9 +34,9 @@ def write_class(book: Gradebook, folder: Path, roster: Roster | None = None) -> 
     for name, table in TABLES.items():
         contents[name] = table(book).encode()
     if roster is not None and roster.grade_heading:
-        points = {one.key: number(book.scaled(one.points)) for one in book.students if not one.kept_mark}
+        points = {one.key: number(book.scaled(one.points)) for one in uploaded_grades(book)}
         contents[IMPORT_FILE] = roster.filled(points)
-    elif roster is not None and roster.path.resolve() != folder / IMPORT_FILE:
+    elif roster is None or roster.path.resolve() != folder / IMPORT_FILE:
         contents[IMPORT_FILE] = None  # it would have the points of an earlier session
     contents[CLASS_PAGE] = class_page(book)
     return write_class_files(folder, contents)
@@ -44,9 +50,11 @@ def write_student(grade: StudentGrade, title: str, folder: Path) -> None:
     """
     own = folder / STUDENTS / grade.report_folder
     own.mkdir(parents=True, exist_ok=True)
-    AtomicFile(own / "results.json").write_value(gradescope_results(grade))
-    AtomicFile(own / "junit.xml").write(junit_report(grade, title))
+    results, junit = own / "results.json", own / "junit.xml"
+    AtomicFile(results).write_value(gradescope_results(grade))
+    AtomicFile(junit).write(junit_report(grade, title))
     write_student_page(grade, title, folder)
+    note_reports(folder, [results, junit, own / STUDENT_PAGE, own / TIMELINE])
 
 
 def write_feedback(book: Gradebook, folder: Path) -> dict[str, str]:
@@ -58,6 +66,4 @@ def write_feedback(book: Gradebook, folder: Path) -> dict[str, str]:
     Raises:
         OSError: It cannot be written.
     """
-    if not any(grade.feedback_name for grade in book.students):
-        return {}
     return write_class_files(folder, {FEEDBACK_FILE: returned_reports(book, folder / STUDENTS)})

@@ -1,16 +1,14 @@
-"""The points as tables: for people, and for the course's system to import.
-
-What goes back to a system leaves out people without a grade: an empty cell would clear what stands there.
-"""
+"""The points as tables: for people, and for the course's system to import."""
 
 import csv
 import io
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 
 from raftkit.commands.grade.gradebook import Gradebook, StudentGrade
 from raftkit.commands.grade.output._visibility import redact_for_student
 from raftkit.commands.grade.submissions.delivery_forms import ANONYMOUS
 from raftkit.commands.grade.tables import moodle_now, without_formula
+from raftkit.commands.grade.upload import uploaded_grades
 from raftkit.support.text import sanitize_line
 
 Row = Sequence[str]
@@ -27,10 +25,13 @@ def grades_table(book: Gradebook) -> str:
     """``grades.csv``: the student, points, what could be earned, the parts, and tests that could not be judged.
 
     What only some classes have stands behind it: the system's numbers and logins, and what the staff has decided.
+    With a roster, the last columns say where each report is, and to whom it can be mailed.
     """
     more = [
         name for name in ("id", "login", "decision") if any(getattr(grade, name) for grade in book.students)
     ]
+    if any(grade.report_name for grade in book.students):
+        more += ["report_folder", "number", "email"]
     head = ["student", "points", "max_points", *book.parts, "inconclusive", *more]
     rows = (
         [
@@ -60,7 +61,7 @@ def canvas_table(book: Gradebook) -> str:
             "",
             number(book.scaled(grade.points)),
         ]
-        for grade in _known(book)
+        for grade in uploaded_grades(book)
         if not ANONYMOUS.fullmatch(grade.student)
     )
     return _table([head, possible, *rows])
@@ -70,7 +71,8 @@ def moodle_table(book: Gradebook) -> str:
     """``moodle.csv``: the grading worksheet where Moodle delivered the class, else for the gradebook's import."""
     if book.system != "Moodle":
         rows = [
-            [_login(grade), number(book.scaled(grade.points)), _feedback(grade)] for grade in _known(book)
+            [_login(grade), number(book.scaled(grade.points)), _feedback(grade)]
+            for grade in uploaded_grades(book)
         ]
         return _table([["username", book.title, "feedback"], *rows])
     head = ["Identifier", "Full name", "Grade", "Maximum Grade", MODIFIED, "Feedback comments"]
@@ -84,14 +86,10 @@ def moodle_table(book: Gradebook) -> str:
             now,
             _feedback(grade),
         ]
-        for grade in _known(book)
+        for grade in uploaded_grades(book)
         if grade.id
     ]
     return _table([head, *rows])
-
-
-def _known(book: Gradebook) -> Iterable[StudentGrade]:
-    return (grade for grade in book.students if grade.points is not None and not grade.kept_mark)
 
 
 def _login(grade: StudentGrade) -> str:

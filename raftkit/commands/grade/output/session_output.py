@@ -9,14 +9,19 @@ from raftkit.commands.grade.output.class_files import IMPORT_FILE
 from raftkit.commands.grade.output.offered_choices import offer_choices
 from raftkit.commands.grade.output.pages import CLASS_PAGE
 from raftkit.commands.grade.output.question_lines import brief_lines
+from raftkit.commands.grade.output.report_folders import STUDENTS, clear_reports
 from raftkit.commands.grade.output.summary import class_lines, student_line
 from raftkit.commands.grade.people.decisions import DECISIONS_FILE
 from raftkit.commands.grade.people.roster import Roster
+from raftkit.commands.grade.submissions.same_code import some_names
 from raftkit.commands.grade.tables import FORMULA
+from raftkit.commands.grade.upload import uploaded_grades, withheld_grades
 from raftkit.report.screen.terminal import Screen
 from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import relative_path
 from raftkit.support.text import format_duration, pluralize, sanitize_line
+
+MOST_NAMED = 12
 
 
 class SessionOutput:
@@ -31,10 +36,19 @@ class SessionOutput:
         self._screen = screen
         self._quiet = quiet
         self._began = time.monotonic()
+        self._reported: set[str] = set()
+
+    def clear_reports(self) -> None:
+        """Remove the reports of earlier sessions."""
+        if kept := clear_reports(self._folder):
+            self._screen.line(
+                f"files in {STUDENTS}/ may have your edits, so they are kept in {kept.name}/", "yellow"
+            )
 
     def write_student(self, grade: StudentGrade) -> None:
         """Write the files of one student."""
         write_student(grade, self._title, self._folder)
+        self._reported.add(grade.key)
 
     def report_student(self, grade: StudentGrade) -> None:
         """Write the files of one student, and show the student's row."""
@@ -54,7 +68,7 @@ class SessionOutput:
             self._screen.line(f"to change points, use {DECISIONS_FILE}", "yellow")
 
     def _say_what_goes_back(self, book: Gradebook, folder: str) -> None:
-        if self._roster is not None and self._roster.grade_heading:
+        if self._roster is not None and self._roster.grade_heading and uploaded_grades(book):
             self._screen.line(
                 f"import {sanitize_line(folder)}/{IMPORT_FILE} into your course system: "
                 f"it lists the students from {self._roster.path.name}, "
@@ -84,9 +98,20 @@ class SessionOutput:
             self._screen.line(text, style)
         self._screen.line(advice)
 
+    def _say_who_is_left_out(self, book: Gradebook) -> None:
+        if names := [grade.student for grade in withheld_grades(book)]:
+            is_everybody = len(names) > MOST_NAMED and not uploaded_grades(book)
+            who = f"all {len(names)} grades" if is_everybody else some_names(names, MOST_NAMED)
+            self._screen.line(f"until you decide, the upload files leave out {who}", "bold yellow")
+
     def end(self, book: Gradebook, code: Exit) -> Exit:
         """Write the feedback, say how the class has done and what is left to do, and return the exit code."""
         folder = relative_path(str(self._folder))
+        for grade in book.students:
+            if (
+                book.is_complete and grade.key not in self._reported
+            ):  # the session was interrupted before that
+                self.write_student(grade)
         self._say_what_was_kept(write_feedback(book, self._folder))
         for text, style in class_lines(book):
             self._screen.line(text, style)
@@ -97,11 +122,14 @@ class SessionOutput:
         if book.is_complete:
             self._say_what_goes_back(book, folder)
         self._say_what_to_decide(book)
-        if not book.is_complete:
+        if book.is_complete:
+            self._say_who_is_left_out(book)
+        else:
             missing = pluralize(book.not_run, "run")
             self._screen.line(
                 f"{missing} still missing: to continue, use the same command with --resume", "bold yellow"
             )
-        if code is Exit.PASSED and any(grade.points is None for grade in book.students):
+        lacks_grades = any(grade.points is None for grade in book.students) or withheld_grades(book)
+        if code is Exit.PASSED and lacks_grades:
             return Exit.FAULT
         return Exit.INTERRUPTED if self._screen.is_broken else code

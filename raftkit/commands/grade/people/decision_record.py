@@ -18,6 +18,7 @@ from raftkit.commands.grade.gradebook import Gradebook, StudentGrade, read_grade
 from raftkit.commands.grade.people.stamps import with_subject
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
+from raftkit.commands.grade.upload import uploaded_grades
 from raftkit.model import SIMULATOR_VERSION
 from raftkit.stored.decisions import FORMAT, REPLACED_STAMP, record_of_resubmissions, upgrade_record
 from raftkit.support.files import AtomicFile
@@ -146,7 +147,7 @@ def _record_in(folder: Path, prepared: Sequence[UnpackedSubmission]) -> Decision
             record.zeros.update(
                 [zeros_shown(each for each in book.students if each.key in question.students)]
             )
-        for grade in book.students:
+        for grade in uploaded_grades(book):
             if (points := book.scaled(grade.points)) is not None:
                 for key in record_keys(grade):
                     record.exported[key] = sorted({*record.exported.get(key, ()), points})

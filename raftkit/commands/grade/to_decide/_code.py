@@ -2,7 +2,7 @@
 
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
-from raftkit.commands.grade.to_decide._facts import ClassFacts, Questions
+from raftkit.commands.grade.to_decide._facts import LEFT_OUT, ClassFacts, Questions
 
 POINTS_STAY = "no points are deducted"
 NO_POINTS = ("points: 0", "give 0 points")
@@ -17,8 +17,9 @@ def suspicions(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
             facts.undecided(one),
             "this code could be used to cheat on the course's tests; read it, since it may be harmless",
             *(f"{each}: {each.code}" if each.code else str(each) for each in found),
-            otherwise=POINTS_STAY,
+            otherwise=LEFT_OUT,
             offers=[NO_POINTS],
+            leave="it is harmless",
         )
 
 

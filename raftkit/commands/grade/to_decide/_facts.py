@@ -19,6 +19,8 @@ from raftkit.support.text import sanitize_line
 
 MOST_CHOICES = 5
 LEAVE = "no change"
+LEFT_OUT = "the upload files leave out these grades"
+"""What happens without a decision if an upload could do harm. Such a question blocks the upload."""
 Questions = Iterator[GradeQuestion]
 Offer = tuple[str, str] | PasteChoice
 """The fields of a decision, such as ``late: 0``, with their meaning; or a finished choice."""
@@ -145,6 +147,7 @@ class ClassFacts:
                 text=sanitize_line(text),
                 details=tuple(sanitize_line(each) for each in details if each),
                 if_undecided=otherwise,
+                blocks_upload=otherwise == LEFT_OUT,
                 choices=_choices(
                     topic, list(dict.fromkeys(map(self.decisions.name_of, people))), offers, stamp, leave
                 ),
@@ -158,15 +161,17 @@ class ClassFacts:
         otherwise: str,
         offers: Sequence[Offer] = (),
         about: str = "",
+        leave: str = LEAVE,
     ) -> Questions:
         """Yield a question about the whole class, unless the topic was checked with the same ``about``."""
         if not self.decisions.is_checked(topic, subject=about):
-            choices = _choices(topic, [WHOLE_CLASS], offers, self.decisions.stamp("", about))
+            choices = _choices(topic, [WHOLE_CLASS], offers, self.decisions.stamp("", about), leave)
             yield GradeQuestion(
                 topic=topic,
                 text=sanitize_line(text),
                 details=tuple(sanitize_line(each) for each in details if each),
                 if_undecided=otherwise,
+                blocks_upload=otherwise == LEFT_OUT,
                 choices=choices,
             )
 
@@ -181,7 +186,7 @@ def _sure_points(grade: StudentGrade) -> float:
 
 
 def _choices(
-    topic: Topic, names: Sequence[str], offers: Sequence[Offer], stamp: str, leave: str = LEAVE
+    topic: Topic, names: Sequence[str], offers: Sequence[Offer], stamp: str, leave: str
 ) -> tuple[PasteChoice, ...]:
     if topic in CHECKABLE:
         offers = [*offers, (f"checked: {topic}", leave)]

@@ -1,7 +1,9 @@
 """Questions about the way back: whether the right person gets the right number in the course system."""
 
 import json
-from difflib import SequenceMatcher
+from collections.abc import Iterable
+from functools import lru_cache
+from itertools import islice, pairwise
 
 from raftkit.commands.grade.gradebook import scale_points
 from raftkit.commands.grade.output._tables import number
@@ -9,7 +11,15 @@ from raftkit.commands.grade.people.roster import amount_in
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
 from raftkit.commands.grade.tables import letters_of
-from raftkit.commands.grade.to_decide._facts import MOST_CHOICES, ClassFacts, Questions, in_rubric, label
+from raftkit.commands.grade.to_decide._facts import (
+    LEAVE,
+    LEFT_OUT,
+    MOST_CHOICES,
+    ClassFacts,
+    Questions,
+    in_rubric,
+    label,
+)
 from raftkit.support.text import sanitize_line, shorten
 
 MOST_OWNERS = 3
@@ -23,8 +33,7 @@ def totals(facts: ClassFacts) -> Questions:
         yield from facts.ask_class(
             Topic.TOTAL,
             f"the rubric gives up to {number(ours)} points, but the column {roster.grade_heading} has {number(theirs)}",
-            otherwise=f"a perfect lab gets {number(ours)} of {number(theirs)}"
-            + ", which the import may refuse" * (ours > theirs),
+            otherwise=LEFT_OUT,
             offers=[
                 in_rubric(
                     f"scale_to: {number(theirs)}",
@@ -35,6 +44,8 @@ def totals(facts: ClassFacts) -> Questions:
             if theirs
             else [],
             about=f"{number(ours)} of {number(theirs)}",
+            leave=f"import {number(ours)} of {number(theirs)} for a perfect lab"
+            + ", which the import may refuse" * (ours > theirs),
         )
 
 
@@ -53,7 +64,8 @@ def unknown_total(facts: ClassFacts) -> Questions:
     yield from facts.ask_class(
         Topic.TOTAL,
         text,
-        otherwise=f"a perfect lab gets {ours} points",
+        # A maximum that is no number is probably a scale of words, which takes no points.
+        otherwise=LEFT_OUT if written else f"a perfect lab gets {ours} points",
         offers=[]
         if facts.rubric.scale_to
         else [
@@ -64,6 +76,7 @@ def unknown_total(facts: ClassFacts) -> Questions:
             )
         ],
         about=f"{ours} of {written[:1]}",
+        leave=f"import {ours} points for a perfect lab",
     )
 
 
@@ -84,9 +97,9 @@ def marks(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
             yield from facts.ask(
                 Topic.MARK, [person], text, otherwise="Moodle keeps its grade", about="locked"
             )
-        elif facts.decisions.of(person.key).overwrite is not None:
+        if facts.decisions.of(person.key).overwrite is not None:
             continue
-        elif facts.kept_mark(person):
+        if facts.kept_mark(person):
             yield from facts.ask(
                 Topic.MARK,
                 [person],
@@ -101,7 +114,7 @@ def marks(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
                 Topic.MARK,
                 [person],
                 f"{text}, but raftkit gives {number(ours)}",
-                otherwise="the import replaces that grade",
+                otherwise=LEFT_OUT,
                 offers=[("overwrite: false", "keep that grade")],
                 about=number(theirs) or mark,
                 leave="replace that grade",
@@ -128,8 +141,10 @@ def import_files(facts: ClassFacts) -> Questions:
         yield from facts.ask_class(
             Topic.IMPORT,
             "only Moodle's grading worksheet says who has submitted in a group: add it with --roster",
-            otherwise="moodle.csv and feedback.zip treat a group as one person, and reach the wrong people",
+            "a group's folder has the group's number, so its grade and its report would reach another person",
+            otherwise=LEFT_OUT,
             about="no worksheet",
+            leave="nobody has submitted in a group",
         )
     elif roster and not roster.is_github and not roster.grade_heading:
         titles = _most_alike(facts.rubric.title, roster.assignments)[:MOST_CHOICES]
@@ -156,7 +171,8 @@ def unclear_files(facts: ClassFacts) -> Questions:
             Topic.OWNER,
             [person for person in people if chosen in (person.id, *person.aliases)],
             f"{name} was matched to {chosen}, not {' or '.join(others)}; {advice}",
-            otherwise="the file counts for this student",
+            otherwise=LEFT_OUT,
+            leave="the file counts for this student",
         )
 
 
@@ -166,42 +182,40 @@ def strangers(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     if roster is None:
         return
     for person in (person for person in people if person in facts.strangers):
-        absent = _absent(facts)
+        absent = facts.absent
         known = " ".join((label(person), *person.aliases))
-        likely = _most_alike(known, list(absent))[:MOST_OWNERS] if one.submission.attempts else []
+        likely = _most_alike(known, absent)[:MOST_OWNERS] if one.submission.attempts else []
         yield from facts.ask(
             Topic.ROSTER,
             [person],
             f"{person.doubt or f'no row of {roster.path.name} matches'}; if that file is old, export it again",
-            otherwise="this work gets no grade" if person.doubt else "import.csv leaves this work out",
+            otherwise="this work gets no grade" if person.doubt else LEFT_OUT,
             offers=[facts.grouping(person, [absent[name]], f"it is the work of {name}") for name in likely],
+            leave=LEAVE if person.doubt else "this is a student whom import.csv leaves out",
         )
 
 
 def canvas_groups(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     """Ask for the other members of what looks like a group: Canvas gives the number of only one."""
     person, *others = one.submission.people
-    if person.submitted_as and not others and (absent := list(_absent(facts).items())):
+    if person.submitted_as and not others and (absent := list(islice(facts.absent.items(), MOST_OWNERS))):
         yield from facts.ask(
             Topic.OWNER,
             [person],
             f"it was submitted under the name {person.submitted_as}, which may be a group",
             otherwise="the work counts only for this student",
-            offers=[
-                facts.grouping(person, [other], f"{name} is a member") for name, other in absent[:MOST_OWNERS]
-            ],
+            offers=[facts.grouping(person, [other], f"{name} is a member") for name, other in absent],
         )
 
 
-def _absent(facts: ClassFacts) -> dict[str, Person]:
-    """Return the people of the roster who have submitted nothing, by their labels."""
-    people = (
-        person for one in facts.prepared if not one.submission.attempts for person in one.submission.people
-    )
-    return {label(person): person for person in people if facts.roster and facts.roster.has(person)}
-
-
-def _most_alike(text: str, others: list[str]) -> list[str]:
+def _most_alike(text: str, others: Iterable[str]) -> list[str]:
+    """Sort texts by the share of pairs of letters that they have in common with one."""
+    own = _letter_pairs(text)
     return sorted(
-        others, key=lambda other: -SequenceMatcher(None, letters_of(text), letters_of(other)).ratio()
+        others, key=lambda other: -len(own & _letter_pairs(other)) / len(own | _letter_pairs(other))
     )
+
+
+@lru_cache(maxsize=4096)  # each unknown author is compared with the whole roster
+def _letter_pairs(text: str) -> frozenset[tuple[str, str]]:
+    return frozenset(pairwise(f" {letters_of(text)} "))

@@ -1,0 +1,121 @@
+"""What a session does with the reports and the evidence of earlier ones, and who has a row."""
+
+import csv
+from pathlib import Path
+
+import pytest
+from changing_course import TESTS, CodePool, Course, grade
+
+from raftkit.commands.grade import read_gradebook
+
+OUT = Path("grades")
+
+
+@pytest.fixture
+def regrade(tmp_path, monkeypatch):
+    """A function that writes a course's files, grades them, and returns the runs that it has made."""
+    monkeypatch.chdir(tmp_path)
+
+    def run(course, *decisions):
+        course.write()
+        if decisions:
+            Path("decisions.yaml").write_text("\n".join(decisions))
+        pool = CodePool()
+        grade(monkeypatch, OUT, pool)
+        return pool.made
+
+    return run
+
+
+def rows():
+    return list(csv.DictReader((OUT / "grades.csv").read_text().splitlines()))
+
+
+def files_in(folder):
+    return {str(path.relative_to(folder)) for path in folder.rglob("*") if path.is_file()}
+
+
+@pytest.mark.parametrize("system", ["none", "Canvas", "Moodle"])
+def test_a_report_has_the_same_folder_before_and_after_the_first_submission(regrade, system):
+    course = Course(system, code={"11": "good"})
+    for _ in range(2):
+        regrade(course)
+        folders = sorted(path.name for path in (OUT / "students").iterdir())
+        assert (
+            folders == [row["report_folder"] for row in rows()] == ["Ann-One_11", "Bo-Two_12", "Cy-Three_13"]
+        )
+        course.code["12"] = "good"
+
+
+def test_the_last_columns_have_the_rosters_number_and_address(regrade):
+    regrade(Course("Moodle", code={"11": "good"}))
+    assert list(rows()[0].items())[-2:] == [("number", "11"), ("email", "s11@example.org")]
+
+
+@pytest.mark.parametrize("system", ["none", "Canvas", "Moodle"])
+def test_half_of_the_download_loses_no_run_and_no_evidence(regrade, system):
+    whole = Course(system, code={"11": "good", "12": "flaky"})
+    regrade(whole)
+    evidence = files_in(OUT / "evidence")
+    regrade(Course(system, code={"11": "good"}))
+    assert files_in(OUT / "evidence") == evidence
+    assert regrade(whole) == []
+
+
+def test_a_student_who_goes_back_to_earlier_code_is_shown_its_failure(regrade):
+    for code in ("flaky", "unsafe", "flaky"):
+        regrade(Course("none", code={"11": code}, has_roster=False))
+    assert {test.first_failure.failure.kind for test in read_gradebook(OUT).students[0].tests} == {"NoLeader"}
+
+
+def test_a_test_that_was_edited_while_the_rubric_lacked_it_runs_again(regrade):
+    for tests, pause in ((TESTS, "1s"), (TESTS[:1], "2s"), (TESTS, "2s")):
+        made = regrade(Course("none", code={"11": "good"}, has_roster=False, tests=tests, pause=pause))
+    assert [run[1:] for run in made if run[0] == "s11"] == [("TestSecond", 1), ("TestSecond", 2)]
+    assert rows()[0]["points"] == "15"
+
+
+def test_edited_and_added_files_among_the_reports_are_kept_elsewhere(regrade):
+    course = Course("none", code={"11": "good", "12": "good"}, has_roster=False)
+    regrade(course)
+    written = files_in(OUT / "students")
+    (OUT / "students/s11/report.html").write_text("with my remarks")
+    (OUT / "students/s12/notes.txt").write_text("call her")
+    (OUT / "students/.DS_Store").write_text("icons")
+    regrade(course)
+    assert files_in(OUT / "students") == written
+    assert files_in(OUT / "edited-reports") >= {"s11/report.html", "s12/notes.txt"}
+    assert (OUT / "edited-reports/s11/report.html").read_text() == "with my remarks"
+    assert not (OUT / "edited-reports/s11/junit.xml").exists()
+
+
+def test_the_import_file_goes_with_the_roster(regrade):
+    regrade(Course("none", code={"11": "good"}))
+    assert (OUT / "import.csv").exists()
+    regrade(Course("none", code={"11": "good"}, has_roster=False))
+    assert not (OUT / "import.csv").exists()
+
+
+def test_a_claimed_submission_has_one_row_and_keeps_its_runs_and_its_decisions(regrade):
+    course = Course("none", code={"11": "good"}, names={"11": "final"}, roster={"11": "Ann One"})
+    regrade(course)
+    claim = next(each for each in read_gradebook(OUT).to_decide if each.topic == "roster").choices[0]
+    assert claim.effect == "no grade → 20 points for Ann One"
+    assert regrade(course, *claim.lines, "final: {minus: 3}") == []
+    assert [(row["student"], row["points"]) for row in rows()] == [("Ann One", "17")]
+    assert [path.name for path in (OUT / "students").iterdir()] == ["Ann-One_11"]
+
+
+@pytest.mark.parametrize(("line", "is_asked"), [("12: {late: 2}", False), ("12: {points: 0}", True)])
+def test_only_points_can_have_been_decided_about_a_missing_submission(regrade, line, is_asked):
+    regrade(Course("none", code={"11": "good"}))
+    regrade(Course("none", code={"11": "good", "12": "flaky"}), line)
+    assert any(each.topic == "changed" for each in read_gradebook(OUT).to_decide) is is_asked
+
+
+def test_absent_students_are_not_counted_as_submissions(regrade, capsys, monkeypatch):
+    Course("none", code={"11": "good"}).write()
+    grade(monkeypatch, OUT, CodePool(), quiet=False)
+    output = capsys.readouterr().out
+    assert "1 submission, one folder or file for each student; 2 students submitted nothing" in output
+    assert "3 submissions" not in output
