@@ -235,6 +235,37 @@ def test_a_bomb_ends_at_the_bound(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
     assert written <= 1 << 20
 
 
+COMPRESSORS = {"gz": gzip.compress, "bz2": bz2.compress, "xz": lzma.compress}
+
+
+@pytest.mark.parametrize("tail", [b"", bytes(512), b"\r\n"], ids=["nothing", "zeros", "a-line-end"])
+@pytest.mark.parametrize("kind", COMPRESSORS)
+def test_a_tar_may_have_several_streams_and_data_after_them(tmp_path: Path, kind: str, tail: bytes) -> None:
+    plain = tarred(tmp_path / "plain.tar", member("raft.py", size=200_000)).read_bytes()
+    source = tmp_path / f"lab.tar.{kind}"
+    source.write_bytes(b"".join(map(COMPRESSORS[kind], (plain[:700], b"", plain[700:]))) + tail)
+    unpack(source, tmp_path / "out")
+    assert (tmp_path / "out/raft.py").stat().st_size == 200_000
+
+
+@pytest.mark.parametrize("kind", COMPRESSORS)
+def test_a_later_stream_that_is_cut_off_is_damage(tmp_path: Path, kind: str) -> None:
+    plain = tarred(tmp_path / "plain.tar", member("raft.py", size=10)).read_bytes()
+    source = tmp_path / f"lab.tar.{kind}"
+    source.write_bytes(b"".join(map(COMPRESSORS[kind], (plain[:1024], plain[1024:])))[:-9])
+    with pytest.raises(SubmissionError, match="damaged"):
+        unpack(source, tmp_path / "out")
+
+
+def test_each_stream_of_xz_has_the_limit_on_memory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(archives, "LZMA_MEMORY_BYTES", 1 << 20)
+    plain = tarred(tmp_path / "plain.tar", member("raft.py", size=10)).read_bytes()
+    source = tmp_path / "lab.tar.xz"
+    source.write_bytes(lzma.compress(plain[:700], preset=0) + lzma.compress(plain[700:], preset=2))
+    with pytest.raises(SubmissionError, match="Memory usage limit"):
+        unpack(source, tmp_path / "out")
+
+
 def test_a_zip_that_lies_about_a_files_size_is_bounded_by_what_comes_out(tmp_path: Path, monkeypatch) -> None:
     """The header says 10 bytes."""
     monkeypatch.setattr("raftkit.commands.grade.submissions.unpack.MOST_BYTES", 1 << 20)

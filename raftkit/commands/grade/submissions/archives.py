@@ -2,6 +2,7 @@
 
 import bz2
 import contextlib
+import gzip
 import lzma
 import os
 import re
@@ -14,6 +15,7 @@ import zlib
 from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import ExitStack
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import IO, Any
 
@@ -36,7 +38,8 @@ MOST_EMPTY_LEVELS = 4
 """How far below a file of code an empty folder is still sought."""
 _CODE_FILE = re.compile(r"(?:^|/)\w[^/]*\.(?:py|go|mod)$")
 _END_OF_ZIP = b"PK\x05\x06"
-_PACKED = (b"PK\x03\x04", _END_OF_ZIP, b"\x1f\x8b", b"BZh", b"\xfd7zXZ")
+_GZIP, _BZIP2, _XZ = b"\x1f\x8b", b"BZh", b"\xfd7zXZ"
+_PACKED = (b"PK\x03\x04", _END_OF_ZIP, _GZIP, _BZIP2, _XZ)
 
 
 class SubmissionError(RaftkitError):
@@ -100,7 +103,7 @@ def files_in(archive: PackedFile, stack: ExitStack, *, most_index: int = 0) -> t
     with archive_errors(archive.name):
         file = stack.enter_context(archive.open())
         if not _is_plain(file):
-            file = _copied(file, stack)
+            file = _copied(_chunks(file), stack)
         head = file.read(6)
         file.seek(0)
         if head.startswith(_PACKED[:2]) or (
@@ -178,20 +181,18 @@ def _is_plain(file: IO[bytes]) -> bool:
         return False
 
 
-def _copied(file: IO[bytes], stack: ExitStack) -> IO[bytes]:
-    plain: Any = stack.enter_context(tempfile.TemporaryFile())  # noqa: SIM115
-    size = 0
-    while data := file.read(CHUNK_BYTES):
-        size = _bounded(size + len(data))
-        plain.write(data)
+def _chunks(file: IO[bytes]) -> Iterator[bytes]:
+    return iter(partial(file.read, CHUNK_BYTES), b"")
+
+
+def _copied(chunks: Iterable[bytes], stack: ExitStack) -> IO[bytes]:
+    plain: IO[bytes] = stack.enter_context(tempfile.TemporaryFile())  # noqa: SIM115
+    for chunk in chunks:
+        if plain.tell() + len(chunk) > MOST_ARCHIVE_BYTES:
+            raise SubmissionError(f"the archive unpacks to more than {MOST_ARCHIVE_BYTES >> 20} MiB")
+        plain.write(chunk)
     plain.seek(0)
-    return plain  # type: ignore[no-any-return]
-
-
-def _bounded(size: int) -> int:
-    if size > MOST_ARCHIVE_BYTES:
-        raise SubmissionError(f"the archive unpacks to more than {MOST_ARCHIVE_BYTES >> 20} MiB")
-    return size
+    return plain
 
 
 def _zip(name: str, file: IO[bytes], stack: ExitStack, most_index: int) -> Iterator[PackedFile | str]:
@@ -235,8 +236,7 @@ def _check_index(file: IO[bytes], most: int) -> None:
 
 
 def _tar(packed: IO[bytes], stack: ExitStack) -> Iterator[PackedFile | str]:
-    plain: Any = stack.enter_context(tempfile.TemporaryFile())  # noqa: SIM115
-    _decompress(packed, plain)
+    plain = _copied(_decompressed(packed), stack)  # a bounded copy, so that no member can be larger than that
     archive = stack.enter_context(tarfile.open(fileobj=plain, mode="r:"))  # noqa: SIM115
     for member in archive:
         if member.isdir():
@@ -246,48 +246,33 @@ def _tar(packed: IO[bytes], stack: ExitStack) -> Iterator[PackedFile | str]:
             yield PackedFile(member.name, opened, member.size, is_link=not member.isreg())
 
 
-def _decompress(packed: IO[bytes], plain: IO[bytes]) -> None:
-    """Unpack a whole tar into a file, within bounds, so that nothing in it can claim to be larger than that."""
+def _decompressed(packed: IO[bytes]) -> Iterator[bytes]:
+    """Yield the bytes of a tar. Parallel compressors write several streams, and data may follow the last one."""
     head = packed.read(6)
     packed.seek(0)
-    machine: Any = None
-    if head.startswith(b"\x1f\x8b"):
-        machine = _Gzip()
-    elif head.startswith(b"BZh"):
-        machine = bz2.BZ2Decompressor()
-    elif head.startswith(b"\xfd7zXZ"):
-        machine = lzma.LZMADecompressor(memlimit=LZMA_MEMORY_BYTES)
-    size = 0
-    while data := packed.read(CHUNK_BYTES):
-        while data or (machine is not None and not machine.needs_input and not machine.eof):
-            try:
-                piece = data if machine is None else machine.decompress(data, CHUNK_BYTES)
-            except OSError as error:  # what bz2 says to bad data, though no device has failed
+    if head.startswith(_XZ):
+        yield from _xz_chunks(packed)
+    elif head.startswith((_GZIP, _BZIP2)):
+        try:
+            with gzip.open(packed) if head.startswith(_GZIP) else bz2.open(packed) as file:
+                yield from iter(partial(file.read1, CHUNK_BYTES), b"")
+        except OSError as error:
+            if error.errno:  # a device has failed; gzip and bz2 give no number for bad data
+                raise
+            if not str(error).startswith("Not a gzipped file"):  # gzip's word for data after the last stream
                 raise SubmissionError(f"the archive is damaged: {error}") from None
-            data = b""
-            size = _bounded(size + len(piece))
-            plain.write(piece)
-        if machine is not None and machine.eof:
-            break
     else:
-        if machine is not None:
-            raise EOFError("it ends too early")
-    plain.seek(0)
+        yield from _chunks(packed)
 
 
-class _Gzip:
-    """zlib's decompressor, spoken to like the others."""
-
-    def __init__(self) -> None:
-        self._machine = zlib.decompressobj(wbits=31)
-
-    @property
-    def eof(self) -> bool:
-        return self._machine.eof
-
-    @property
-    def needs_input(self) -> bool:
-        return not self._machine.unconsumed_tail
-
-    def decompress(self, data: bytes, most: int) -> bytes:
-        return self._machine.decompress(self._machine.unconsumed_tail + data, most)
+def _xz_chunks(packed: IO[bytes]) -> Iterator[bytes]:
+    """``lzma.open`` has no limit on memory, and a header of a few bytes can ask for 4 GiB."""
+    while packed.read(len(_XZ)) == _XZ:
+        packed.seek(-len(_XZ), os.SEEK_CUR)
+        stream = lzma.LZMADecompressor(memlimit=LZMA_MEMORY_BYTES)
+        while not stream.eof:
+            data = packed.read(CHUNK_BYTES) if stream.needs_input else b""
+            if stream.needs_input and not data:
+                raise EOFError("it ends too early")
+            yield stream.decompress(data, CHUNK_BYTES)
+        packed.seek(-len(stream.unused_data), os.SEEK_CUR)
