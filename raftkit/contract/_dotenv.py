@@ -1,12 +1,12 @@
 """Reads an app's file ``.env``, and the text of other small files that say how the app starts."""
 
-import codecs
 import io
 import os
 from functools import lru_cache
 from pathlib import Path
 
 from raftkit.errors import ContractError
+from raftkit.support.decoding import unicode_text, with_unix_line_ends
 
 MOST_CONFIG_BYTES = 64 * 1024
 MOST_EXPANDED_CHARACTERS = 1024 * 1024
@@ -31,9 +31,7 @@ def read_config_text(file: Path, most_bytes: int = MOST_CONFIG_BYTES) -> str:
             f"{file} has more than {most_bytes // 1024} KiB",
             advice="keep only what the servers need to start",
         )
-    is_utf16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))  # as Windows PowerShell writes
-    text = data.decode("utf-16" if is_utf16 else "utf-8-sig", errors="replace")
-    return text.replace("\r\n", "\n").replace("\r", "\n")
+    return with_unix_line_ends(unicode_text(data, errors="replace"))
 
 
 def read_dotenv(project: Path) -> dict[str, str]:

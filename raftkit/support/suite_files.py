@@ -4,10 +4,10 @@ This looks at a file's text and does not parse it, so that a suite with a mistak
 the mistake. pytest asks about every YAML file of every project in which raftkit is installed, so it must be quick, too.
 """
 
-import codecs
 import re
 from pathlib import Path
 
+from raftkit.support.decoding import unicode_text, with_unix_line_ends
 from raftkit.support.paths import SUITE_SUFFIXES
 
 MAX_SUITE_BYTES = 1 << 20
@@ -56,10 +56,8 @@ def read_beginning(path: Path) -> str | None:
             data = file.read(MAX_SUITE_BYTES)
     except (OSError, ValueError):
         return None
-    is_utf16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    text = data.decode("utf-16" if is_utf16 else "utf-8-sig", errors="replace")
     # YAML also ends a line at a lone carriage return, but `^` in a pattern does not.
-    return text.replace("\r\n", "\n").replace("\r", "\n")
+    return with_unix_line_ends(unicode_text(data, errors="replace"))
 
 
 def has_key(text: str, key_pattern: str) -> bool:

@@ -92,6 +92,8 @@ def test_the_wheel_names_its_dependencies(installed):
         "jinja2",
         "watchfiles",
         "python-dotenv",
+        "chardet",
+        "python-calamine",
     ):
         assert f"Requires-Dist: {name}" in text
     entry_points = (metadata / "entry_points.txt").read_text()
