@@ -4,12 +4,13 @@ import csv
 import io
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from random import Random
 
 import pytest
 
 from raftkit.commands.grade.people.roster import Roster
 from raftkit.commands.grade.submissions.submission import Person, Submission
-from raftkit.commands.grade.tables import TableError, read_table
+from raftkit.commands.grade.tables import TableError, decoded, encoding_warning, read_table
 
 CANVAS = (
     "Student,ID,SIS User ID,SIS Login ID,Section,Lab 1 (77),Lab 2 (78),Current Score\r\n"
@@ -108,7 +109,7 @@ def test_points_of_another_lab_are_no_numbers_of_people(tmp_path: Path) -> None:
         ("Bo Two", "Bo Two"),
         ("Cee Three", "Cee Three"),
     ]
-    assert b"Bo,Two,,5\n" in found.filled({"Bo Two": "5"})
+    assert b"Bo,Two,,5\r\n" in found.filled({"Bo Two": "5"})
 
 
 def test_github_classroom_tells_whose_a_repository_is(tmp_path: Path) -> None:
@@ -143,19 +144,75 @@ AS_SAVED = {
 
 @pytest.mark.parametrize("saved", AS_SAVED)
 def test_it_is_read_and_written_as_people_save_it(tmp_path: Path, saved: str) -> None:
-    """Encoding, separator and line ends are those of the file."""
+    """Canvas reads only UTF-8, no tabs, and no title above the headings."""
     found = roster(tmp_path, AS_SAVED[saved])
     assert (len(found.complete([person("ones", id="1001")])), found.max_points) == (3, 10)
-    before, after = AS_SAVED[saved], found.filled({"ones": "7"})
-    (tmp_path / "back.csv").write_bytes(after)
-    table = read_table(tmp_path / "back.csv")
-    assert (table.rows[-1][1].removesuffix(".0"), table.rows[-1][-1]) == ("1001", "7")
-    assert (b"\r" in after, b";" in after, b"\t" in after) == (
-        b"\r" in before,
-        b";" in before,
-        b"\t" in before,
-    )
-    assert after[:2] == before[:2] or saved == "excel-hint"
+    head, _, row, end = found.filled({"ones": "7"}).decode().split("\r\n")
+    assert head == "Student,ID,SIS User ID,SIS Login ID,Section,Lab 2 (78)"
+    assert (row.replace("1001.0", "1001"), end) == ('"One, S",1001,x1,sone,A,7', "")
+    assert bool(found.warning) == (saved == "cp1252")
+
+
+def test_other_systems_keep_their_separator_and_their_title(tmp_path: Path) -> None:
+    found = roster(tmp_path, SAKAI.replace(",", ";").encode("utf-16"))
+    found.complete([person("One, S", login="sone")])
+    assert found.filled({"One, S": "5"}).decode().splitlines() == [
+        "Lab 2;Points",
+        "",
+        "Display ID;ID;Last Name;First Name;grade;Submission date",
+        "sone;sone;One;S;5;",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("encoding", "names"),
+    [
+        ("cp1252", ["Lefèvre, Hélène", "Kjær, Søren"]),
+        ("cp1250", ["Dvořák, Jiří", "Šťastná, Růžena"]),
+        ("cp1251", ["Жуковин, Иван", "Щеглова, Ольга"]),
+        ("cp932", ["高森, 花子", "佐野, 太郎"]),
+        ("gb18030", ["王伟", "刘洋"]),
+    ],
+)
+def test_a_few_names_in_a_code_page_are_read_and_written_in_utf_8(tmp_path, encoding, names) -> None:
+    """They come after many names in ASCII."""
+    everybody = ["Miller, Sarah"] * 100 + names
+    rows = [f'"{name}",{number},A,' for number, name in enumerate(everybody)]
+    found = roster(tmp_path, "\n".join(["Student,ID,Section,Lab 2 (78)", *rows]).encode(encoding))
+    assert {one.student for one in found.complete([person("x", id="101")], "Canvas")} == set(everybody)
+    assert names[1] in found.filled({"x": "7"}).decode()
+    assert f"assumed {encoding}" in found.warning
+
+
+@pytest.mark.parametrize("text", ["title: Lab è\n", "Peña: {late: 0}\n", "who,reason\n1,très bien\n"])
+def test_rubrics_and_decisions_that_are_not_unicode_stay_cp1252(tmp_path: Path, text: str) -> None:
+    file = tmp_path / "file"
+    file.write_bytes(text.encode("cp1252"))
+    assert decoded(file.read_bytes())[0] == text
+    assert "assumed cp1252" in encoding_warning(file)
+    file.write_bytes(text.encode())
+    assert encoding_warning(file) == encoding_warning(tmp_path / "missing") == ""
+
+
+def test_a_damaged_roster_is_refused_at_the_start_or_never(tmp_path: Path) -> None:
+    """All that is asked of a roster after the runs must work."""
+    rng = Random(1)
+    pieces = [b"", b"\x81", b"\xff", b'"', b"\n", b"\r", b",", b";", b"1e999", b"\xed\xa0\x80"]
+    for _ in range(150):
+        data = bytearray(rng.choice([CANVAS, MOODLE, BRIGHTSPACE, SAKAI, BLACKBOARD]).encode())
+        for _ in range(3):
+            start = rng.randrange(len(data) + 1)
+            data[start : start + rng.choice([0, 3, 20])] = rng.choice(pieces)
+        try:
+            found = roster(tmp_path, bytes(data))
+        except TableError:
+            continue
+        everybody = found.complete([person("S One", id="1001")], rng.choice(["", "Canvas", "Moodle"]))
+        assert found.max_points != float("inf")
+        for one in everybody:
+            found.is_locked(one.key), found.mark_of(one.key), found.date_cells(one)
+        if found.grade_heading:
+            found.filled({one.key: "1.5" for one in everybody}).decode()
 
 
 @pytest.mark.parametrize(
@@ -164,6 +221,7 @@ def test_it_is_read_and_written_as_people_save_it(tmp_path: Path, saved: str) ->
         pytest.param(b"PK\x03\x04", "save it as CSV", id="xlsx"),
         pytest.param(b"just a line\nand another\n", "no columns", id="text"),
         pytest.param(b"", "no columns", id="empty"),
+        pytest.param(b"sep=,\n" + b"x" * 200_000, "field limit", id="a-huge-cell"),
         pytest.param(CANVAS.replace("1002", "1.00E+13").encode(), "a spreadsheet has rounded", id="rounded"),
     ],
 )

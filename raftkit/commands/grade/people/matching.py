@@ -5,8 +5,8 @@ of them are found counts. A number alone is no proof: groups, accounts and stude
 """
 
 import re
-from collections import Counter
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from raftkit.commands.grade.submissions.submission import Person, folded
@@ -16,6 +16,16 @@ _NUMBER = re.compile(r"(?:\D+ |#)?(?P<number>\d+)(?:\.0+)?")
 """Moodle has ``Participant 12``, Brightspace ``#12``, and a spreadsheet makes ``12.0`` of it."""
 _NOT_IN_FILE_NAMES = re.compile(r"""&?amp;|[&<>"`|':\\/*?]""")
 """What Moodle removes from a group's name. It escapes ``&`` first, so that ``amp;`` stays in the folder's name."""
+_ABOUT_THE_LAB = re.compile(
+    r"""\b(?:
+        (?:lab|raft|hw|homework|assignment|project|submission|solution|final|late) (?:\ ?\d\d?[a-d]?)?
+        | [pv]\d\d? | \d[a-d] | 20\d\d | (?:6\ ?)?(?:824|5840)
+    )\b""",
+    re.VERBOSE,
+)
+"""What students add to the name of their file: ``lab 2``, ``v3``, ``2a``, the year, or the number of MIT's course."""
+LEAST_DIGITS = 4
+"""A shorter number in a file's name may be that of a team or of an attempt."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -23,6 +33,7 @@ class RosterRow:
     """One person in a roster. A field is empty if the roster has no column for it.
 
     Attributes:
+        identifiers: Its numbers, logins and addresses. Canvas has two numbers.
         cells: All cells; those of the points and the group are empty.
     """
 
@@ -31,6 +42,7 @@ class RosterRow:
     login: str
     email: str
     group: str
+    identifiers: tuple[str, ...]
     cells: tuple[str, ...]
 
     def has_name_of(self, person: Person) -> bool:
@@ -44,6 +56,9 @@ class RosterRow:
         ):
             return True
         return _is_part(self.name, person.name) or _is_part(person.name, self.name)
+
+
+_Columns = Callable[[Mapping[int, RosterRow]], Iterator[dict[int, str]]]
 
 
 def _is_part(name: str, other: str) -> bool:
@@ -77,18 +92,25 @@ def find_rows(
     """Return rows by people's keys: by a number next to the person's name, or else by login, address or name."""
     by_key = {person.key: person for person in people}
     found: dict[str, int] = {}
-    ways: tuple[tuple[Callable[[Person], Sequence[str]], Callable[[str], str]], ...] = (
-        (lambda person: [person.id], _number_or_text),
-        (lambda person: [person.login], str.casefold),
-        (lambda person: [person.email], str.casefold),
-        (lambda person: _ends(person.name) if are_repositories else [person.name], str.casefold),
-        (lambda person: [person.name], words_of),
-        (lambda person: [person.name], letters_of),
+    ways: tuple[tuple[Callable[[Person], Sequence[str]], Callable[[str], str], _Columns], ...] = (
+        (lambda person: [person.id], _number_or_text, _all_columns),
+        (lambda person: [person.login], str.casefold, _all_columns),
+        (lambda person: [person.email], str.casefold, _all_columns),
+        # No login has a space. Names come before other columns, one of which may name each student's partner.
+        (lambda person: [person.name] if " " in person.name else [], words_of, _name_column),
+        (
+            lambda person: _ends(person.name) if are_repositories else [person.name],
+            str.casefold,
+            _all_columns,
+        ),
+        (lambda person: [person.name], words_of, _all_columns),
+        (lambda person: [person.name], letters_of, _all_columns),
     )
-    for known, same in ways:
+    for known, same, columns_of in ways:
         wanted = {key: [same(text) for text in known(one)] for key, one in by_key.items() if key not in found}
+        taken = set(found.values())
         best: dict[str, int] = {}
-        for column in _columns(rows, taken=set(found.values())):
+        for column in columns_of({place: row for place, row in rows.items() if place not in taken}):
             here = _unique(wanted, {place: same(text) for place, text in column.items()})
             if same is _number_or_text:
                 here = {key: place for key, place in here.items() if rows[place].has_name_of(by_key[key])}
@@ -97,12 +119,51 @@ def find_rows(
     return found
 
 
-def _columns(rows: Mapping[int, RosterRow], taken: Collection[int]) -> Iterator[dict[int, str]]:
-    free = {place: row for place, row in rows.items() if place not in taken}
-    for column in zip(*(row.cells for row in free.values()), strict=True):
-        yield dict(zip(free, column, strict=True))
-    yield {place: row.number for place, row in free.items()}
-    yield {place: row.name for place, row in free.items()}
+def _name_column(rows: Mapping[int, RosterRow]) -> Iterator[dict[int, str]]:
+    yield {place: row.name for place, row in rows.items()}
+
+
+def _all_columns(rows: Mapping[int, RosterRow]) -> Iterator[dict[int, str]]:
+    for column in zip(*(row.cells for row in rows.values()), strict=True):
+        yield dict(zip(rows, column, strict=True))
+    yield {place: row.number for place, row in rows.items()}
+    yield from _name_column(rows)
+
+
+def rows_in_file_names(
+    people: Sequence[Person], rows: Mapping[int, RosterRow], found: Mapping[str, int]
+) -> dict[str, int]:
+    """Return rows for people who are not yet ``found``, and whose files have names such as ``jmueller_lab2``.
+
+    Exactly one row must have all words that are not about the lab: any other word may name a partner, or a student who
+    is not listed. The words must also include that row's whole number, login, address or name.
+    """
+    rows_with_word = defaultdict(set)
+    for place, row in rows.items():
+        for word in _words(" ".join((row.name, *row.identifiers))):
+            rows_with_word[word].add(place)
+
+    guesses = {}
+    for person in people:
+        if person.key in found or person.login or person.number:  # an earlier roster knows who it is
+            continue
+        words = _words(_ABOUT_THE_LAB.sub(" ", re.sub(r"[\W_]+", " ", folded(person.name))))
+        if not words:
+            continue
+        places = set.intersection(*sorted((rows_with_word[word] for word in words), key=len))
+        if len(places) == 1 and _is_named_in(rows[place := places.pop()], words):
+            guesses[person.key] = place
+    claims = Counter([*found.values(), *guesses.values()])
+    return {key: place for key, place in guesses.items() if claims[place] == 1}
+
+
+def _is_named_in(row: RosterRow, words: set[str]) -> bool:
+    texts = [text for text in (row.name, *row.identifiers) if not text.isdigit() or len(text) >= LEAST_DIGITS]
+    return any(own and own <= words for own in map(_words, texts))
+
+
+def _words(text: str) -> set[str]:
+    return set(words_of(text.replace("_", " ")).split())
 
 
 def _unique(wanted: Mapping[str, Sequence[str]], column: Mapping[int, str]) -> dict[str, int]:

@@ -1,5 +1,7 @@
 """The table of a class that the course system exports: it lists the students, and takes the grades back."""
 
+import csv
+import io
 import re
 import unicodedata
 from collections import Counter
@@ -8,8 +10,16 @@ from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
 
-from raftkit.commands.grade.people.matching import RosterRow, find_rows, group_name, number_in, rows_by_number
+from raftkit.commands.grade.people.matching import (
+    RosterRow,
+    find_rows,
+    group_name,
+    number_in,
+    rows_by_number,
+    rows_in_file_names,
+)
 from raftkit.commands.grade.people.moodle_dates import DateCells
+from raftkit.commands.grade.people.roster_words import DUE_DATE, HEADINGS, NO, NO_MARK, NOT_PEOPLE, STATUS
 from raftkit.commands.grade.submissions.submission import (
     Person,
     Submission,
@@ -19,6 +29,7 @@ from raftkit.commands.grade.submissions.submission import (
 )
 from raftkit.commands.grade.tables import (
     TableError,
+    encoding_warning,
     letters_of,
     moodle_now,
     read_table,
@@ -26,73 +37,6 @@ from raftkit.commands.grade.tables import (
     words_of,
 )
 
-HEADINGS = {
-    "id": (
-        "id",
-        "identifier",
-        "sid",
-        "student id",
-        "user id",
-        "orgdefinedid",
-        "id number",
-        "identifier number",
-        "identifiant",
-        "identificador",
-    ),
-    "login": ("sis login id", "username", "user name", "login", "login id", "github_username"),
-    "email": ("email", "email address", "e-mail", "e-mail address", "e-mail-adresse"),
-    "name": (
-        "student",
-        "name",
-        "full name",
-        "student name",
-        "vollständiger name",
-        "nombre completo",
-        "nom complet",
-    ),
-    "first": ("first name", "firstname", "given name", "vorname", "nombre", "prénom"),
-    "last": ("last name", "lastname", "surname", "family name", "nachname", "apellido(s)", "nom de famille"),
-    "group": ("group", "gruppe", "grupo", "groupe", "groep", "gruppo", "grupa"),
-    "grade": (
-        "grade",
-        "points",
-        "score",
-        "bewertung",
-        "punkte",
-        "note",
-        "calificación",
-        "nota",
-        "cijfer",
-        "ocena",
-    ),
-    "maximum": (
-        "maximum grade",
-        "max grade",
-        "maximum points",
-        "beste bewertung",
-        "bestwertung",
-        "höchstbewertung",
-    ),
-}
-"""Headings, in small letters, of what is read; a column that is not among them is found by its cells."""
-STATUS = (
-    "status",
-    "statut",
-    "estado",
-    "estatus",
-    "estat",
-    "stato",
-    "durum",
-    "статус",
-    "ステータス",
-    "状态",
-    "상태",
-)
-DUE_DATE = ("due date", "fälligkeitsdatum")
-NO = ("no", "nein", "non", "nee", "não", "nie", "nej", "hayır", "нет", "否", "아니오")
-NO_MARK = ("-", "needs grading", "in progress")
-"""What Moodle's and Blackboard's gradebooks have in place of an empty cell."""
-NOT_PEOPLE = ("points possible", "student, test", "test student", "manual posting")
 MOST_HEAD = 30
 """Rows in which the headings are looked for: titles and dates stand above them."""
 _ASSIGNMENT = re.compile(
@@ -107,7 +51,7 @@ CANVAS_PEOPLE = (
     "section",
 )  # fmt: skip
 """The columns by which Canvas identifies people. Its import takes the cells of other columns as changes."""
-_AMOUNT = r"\d+(?:[.,]\d+)?(?:[eE][+-]?\d+)?"
+_AMOUNT = r"\d+(?:[.,]\d+)?(?:[eE][+-]?\d\d?)?"
 """``100``, ``100,00``, or ``1.00E+02`` as a spreadsheet may write it."""
 _ROUNDED = re.compile(r"\d([.,]\d+)?E\+\d+", re.IGNORECASE)
 """What a spreadsheet makes of a long number: the rest of it is lost."""
@@ -124,7 +68,7 @@ class Roster:
     """
 
     def __init__(self, path: Path, title: str = "") -> None:
-        self._table = read_table(path)
+        self._table = read_table(path, is_roster=True)
         self._head = max(range(min(MOST_HEAD, len(self._table.rows))), key=self._known_headings, default=-1)
         if self._head < 0 or not self._known_headings(self._head):
             self._head = self._first_whole_row()  # headings of a language that is not known here
@@ -134,9 +78,13 @@ class Roster:
         self._refuse_rounded(path)
         self._rows: dict[int, RosterRow] = {}
         self._row_of: dict[str, int] = {}
+        self._keys: set[str] = set()
         self._has_own_numbers = True
         self._grade = self._grade_column(title)
+        self._first_person = min(self._people, default=len(self._table.rows))
+        self._people = self._without_repeats()
         self.path = path
+        self.warning = encoding_warning(path, self._table.encoding)
 
     def _rows_of_people(self) -> list[int]:
         """Rows of people: where others have a number or a login, a row without one is a sum or a title."""
@@ -156,6 +104,27 @@ class Roster:
         if numbered and numbered == people[: len(numbered)]:
             return numbered + [row for row in people[len(numbered) :] if not self._is_sum(row)]
         return people
+
+    def _without_repeats(self) -> list[int]:
+        """Return one row for each person. A student in two sections has two rows, and either may have a grade."""
+        chosen: dict[object, int] = {}
+        for row in self._people:
+            identifiers = self._identifiers(row)
+            # A name alone is not enough: two students may have the same.
+            person = (words_of(self._name(row)), *map(str.casefold, identifiers)) if identifiers else row
+            if person not in chosen or (self._mark(row) and not self._mark(chosen[person])):
+                chosen[person] = row
+        return sorted(chosen.values())
+
+    def _identifiers(self, row: int) -> tuple[str, ...]:
+        """Return the numbers, logins and addresses in a row."""
+        cells = (self._cell(row, column) for column in self._identifier_columns)
+        return tuple(number_in(cell) or cell for cell in cells if any(map(str.isalnum, cell)))
+
+    @cached_property
+    def _identifier_columns(self) -> list[int]:
+        known = (*HEADINGS["id"], *HEADINGS["login"], *HEADINGS["email"], "sis user id")
+        return [place for place, heading in enumerate(self._headings) if heading.casefold() in known]
 
     def _is_sum(self, row: int) -> bool:
         """Whether a row has a word such as ``Total`` in the place of a number, and nothing else that names a person."""
@@ -221,6 +190,7 @@ class Roster:
         is_own = {"Moodle": self.is_worksheet, "Canvas": self._is_canvas}.get(system, False)
         self._rows = {row: self._row(row, is_worksheet=is_own and system == "Moodle") for row in self._people}
         self._row_of = {}
+        self._keys = {person.key for one in submissions for person in one.people}
         members = self._members(submissions) if system == "Moodle" else {}
         grouped = {row for rows in members.values() for row in rows}
         people = [person for one in submissions if one.key not in members for person in one.people]
@@ -286,13 +256,24 @@ class Roster:
     def _row(self, row: int, *, is_worksheet: bool) -> RosterRow:
         skipped = self._grade, self._columns["group"]
         cells = ["" if place in skipped else self._cell(row, place) for place in range(len(self._headings))]
+        for place in self._assignment_columns:
+            if amount_in(cells[place]) is not None:
+                cells[place] = (
+                    ""  # the folder of team 8 is not the work of whoever got 8 points in another lab
+                )
         number = self._number(row)
         first = self._columns["id"] or 0
         if is_worksheet and (match := _PARTICIPANT.fullmatch(cells[first])):
             cells[first], number = match["word"], match["number"]  # with hidden names, folders have this word
         login, email, group = (self._cell(row, self._columns[role]) for role in ("login", "email", "group"))
         return RosterRow(
-            name=self._name(row), number=number, login=login, email=email, group=group, cells=tuple(cells)
+            name=self._name(row),
+            number=number,
+            login=login,
+            email=email,
+            group=group,
+            identifiers=self._identifiers(row),
+            cells=tuple(cells),
         )
 
     def _members(self, submissions: Sequence[Submission]) -> dict[str, list[int]]:
@@ -318,7 +299,10 @@ class Roster:
         """
         free = {place: row for place, row in self._rows.items() if place not in taken}
         self._row_of = find_rows(people, free, are_repositories=self.is_github)
+        if not system:  # the students have named the files
+            self._row_of |= rows_in_file_names(people, self._rows, self._row_of)
         numbered, doubts = rows_by_number(people, self._rows), {}
+        matched = set(self._row_of.values())
         for person in people:
             place, found = numbered.get(person.key), self._row_of.get(person.key)
             if place is None or place == found or (found is not None and not is_own):
@@ -326,10 +310,11 @@ class Roster:
             row = self._rows[place]
             # Canvas puts a group's name before the number of one member.
             is_enough = system == "Canvas" if is_own else not row.name
-            if found is None and is_enough and place not in self._row_of.values():
+            if found is None and is_enough and place not in matched:
                 self._row_of[person.key] = place
                 continue
-            self._row_of.pop(person.key, None)
+            if found is not None:
+                matched.remove(self._row_of.pop(person.key))
             doubts[person.key] = (
                 f"the number {person.id} belongs to {row.name or 'somebody else'} in {self.path.name}"
             )
@@ -371,21 +356,32 @@ class Roster:
         """Make the person of a row that no file or folder names."""
         name, known = self._any_name(row), self._rows[row]
         key = key_for("-".join(filter(None, (name, known.number or known.login))))
+        if key in self._keys:  # a namesake has it, or a folder that fits two rows and must not get this one
+            key = key_for(f"{key}-{known.email or row}")
+        self._keys.add(key)
         self._row_of[key] = row
         return self._named(Person(name=name, key=key), row)
 
     def _named(self, person: Person, place: int) -> Person:
         row = self._rows[place]
+        number = row.number or person.number  # GitHub's roster may have one, and the gradebook none
+        name, identifier = self._any_name(place), number or row.login or row.email
+        if not identifier and self._rows_with_name[name] > 1:
+            identifier = f"row-{place + 1}"
         return replace(
             person,
             name=row.name or person.name,
-            number=row.number,
-            report_name=report_name_for(self._any_name(place), row.number or row.login or row.email),
+            number=number,
+            report_name=report_name_for(name, identifier),
             id=person.id or (row.number if self._has_own_numbers else ""),
             login=person.login or row.login,
             email=person.email or row.email,
-            aliases=(*person.aliases, row.number),
+            aliases=(*person.aliases, row.number, person.name),
         )
+
+    @cached_property
+    def _rows_with_name(self) -> Counter[str]:
+        return Counter(map(self._any_name, self._people))
 
     def _name(self, row: int) -> str:
         whole = self._cell(row, self._columns["name"])
@@ -440,7 +436,7 @@ class Roster:
                 column = (
                     self._grade + 1
                 )  # in any language, Moodle puts the maximum or the scale after the grade
-            above = range(self._head + 1, min(self._people, default=0))  # Canvas: "Points Possible"
+            above = range(self._head + 1, self._first_person)  # Canvas: "Points Possible"
             cells += [self._cell(row, self._grade) for row in reversed(above)]
             cells += re.findall(r"(?:MaxPoints:|Total Pts: )([^\s>\]]+)", self._headings[self._grade])
         return list(filter(None, cells + [self._cell(row, column) for row in self._people]))
@@ -452,7 +448,10 @@ class Roster:
 
     def mark_of(self, key: str) -> str:
         """Return what the system has for this lab and the person with this key: points, a mark, or nothing."""
-        cell = self._cell(self._row_of[key], self._grade) if key in self._row_of else ""
+        return self._mark(self._row_of[key]) if key in self._row_of else ""
+
+    def _mark(self, row: int) -> str:
+        cell = self._cell(row, self._grade)
         return "" if cell.casefold() in NO_MARK else cell
 
     def is_locked(self, key: str) -> bool:
@@ -463,7 +462,7 @@ class Roster:
         return self._cell(self._row_of[key], column).casefold() in NO
 
     def filled(self, points: Mapping[str, str]) -> bytes:
-        """Return the file with the points of these people, by their keys.
+        """Return the file to import, in UTF-8, with the points of these people, by their keys.
 
         Other people and other assignments are left out: an import would overwrite their grades with old cells.
 
@@ -475,13 +474,12 @@ class Roster:
                 f"{self.path} has no column for the points\n  try: use one of its headings as the rubric's title"
             )
         of_row = {self._row_of[key]: text for key, text in points.items() if text and key in self._row_of}
-        first = min(self._people, default=len(self._table.rows))
         decimal_point = "," if self._has_decimal_comma() else "."
-        rows = [list(row) for row in self._table.rows[self._head : first]]
+        rows = [list(row) for row in self._table.rows[self._head : self._first_person]]
         modified, now = self._modified_column, moodle_now()
         for row in sorted(of_row):
             cells = list(self._table.rows[row])
-            cells += [""] * (max(self._grade, modified or 0) + 1 - len(cells))
+            cells += [""] * (len(self._headings) - len(cells))
             cells[self._grade] = of_row[row].replace(".", decimal_point)
             if modified is not None:
                 cells[modified] = now
@@ -492,7 +490,14 @@ class Roster:
             rows.append(cells)
         dropped = self._other_grades()
         rows = [[cell for column, cell in enumerate(row) if column not in dropped] for row in rows]
-        return self._table.written([*self._table.rows[: self._head], *rows])
+        # Canvas and Moodle want the headings first, and both read commas. Canvas reads no tabs, and no byte order mark
+        # before a quote. Another system may need its own separator, and Sakai its title above the headings.
+        text = io.StringIO()
+        if self._is_canvas or self.is_worksheet:
+            csv.writer(text).writerows(rows)
+        else:
+            csv.writer(text, delimiter=self._table.separator).writerows(self._table.rows[: self._head] + rows)
+        return text.getvalue().encode()
 
     @property
     def _modified_column(self) -> int | None:
@@ -500,6 +505,11 @@ class Roster:
         end = _plain(f"({self.grade_heading})").casefold()
         found = (place for place, text in enumerate(self._headings) if _plain(text).casefold().endswith(end))
         return next(found, None) if self.is_worksheet else None
+
+    @cached_property
+    def _assignment_columns(self) -> set[int]:
+        known = self._columns.values()
+        return {place for place, text in enumerate(self._headings) if _title(text) and place not in known}
 
     def _other_grades(self) -> set[int]:
         """Return the columns that an import would write, apart from this lab's points."""
@@ -512,10 +522,7 @@ class Roster:
                 place for place, text in enumerate(self._headings) if text.casefold() not in CANVAS_PEOPLE
             }
         else:
-            known = self._columns.values()
-            found = {
-                place for place, text in enumerate(self._headings) if _title(text) and place not in known
-            }
+            found = self._assignment_columns
         return {place for place in found if place != self._grade}
 
     def _has_decimal_comma(self) -> bool:
