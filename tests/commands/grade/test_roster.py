@@ -136,6 +136,8 @@ AS_SAVED = {
     "unix": CANVAS.replace("\r\n", "\n").encode(),
     "titles-above": b"Gradebook of CS 101\r\n\r\n" + CANVAS.encode(),
     "numbers-with-a-point": CANVAS.replace("1001", "1001.0").encode(),
+    "empty-rows": CANVAS.replace("\r\n", "\r\n,,\r\n \r\n").encode(),
+    "a-cell-too-many": CANVAS.replace(",80", ",80,see mail").encode(),
     "a-sum-below": CANVAS.encode() + b"Total,,,,,9,11,\r\n",
     "excel-hint": b"sep=,\r\n" + CANVAS.encode(),
     "another-language": CANVAS.replace("Points Possible", "Mögliche\u00a0Punkte").encode(),

@@ -475,10 +475,14 @@ class Roster:
             )
         of_row = {self._row_of[key]: text for key, text in points.items() if text and key in self._row_of}
         decimal_point = "," if self._has_decimal_comma() else "."
-        rows = [list(row) for row in self._table.rows[self._head : self._first_person]]
+        rows = [self._table.rows[self._head]]
+        if not self.is_worksheet:  # Canvas has "Points Possible" above the people
+            rows += [
+                row for row in self._table.rows[self._head + 1 : self._first_person] if "".join(row).strip()
+            ]
         modified, now = self._modified_column, moodle_now()
         for row in sorted(of_row):
-            cells = list(self._table.rows[row])
+            cells = self._table.rows[row][: len(self._headings)]  # Moodle refuses rows of another length
             cells += [""] * (len(self._headings) - len(cells))
             cells[self._grade] = of_row[row].replace(".", decimal_point)
             if modified is not None:
