@@ -66,7 +66,8 @@ def grade(
         Path | None,
         typer.Option(
             metavar="FILE",
-            help="The class list, as a CSV gradebook exported from your course system. Default: roster.csv in "
+            help="The class list, as a gradebook exported from your course system, in CSV or .xlsx. "
+            "Default: roster.csv or roster.xlsx in "
             "SUBMISSIONS or next to the rubric.",
             show_default=False,
         ),

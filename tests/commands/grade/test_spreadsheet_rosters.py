@@ -3,7 +3,9 @@
 import zipfile
 
 import pytest
+from grade_fakes import FakePool
 
+from raftkit.cli.commands import run
 from raftkit.commands.grade.people.moodle_dates import read_date
 from raftkit.commands.grade.people.roster import Roster
 from raftkit.commands.grade.submissions.submission import Person, Submission
@@ -51,6 +53,22 @@ def test_names_and_numbers_come_out_as_they_are_shown(tmp_path):
         "Points Possible,,,10.3",
         '"Dvořák, Jiří",1002,A,7',
     ]
+
+
+def test_grade_finds_it_next_to_the_rubric_and_names_each_assumed_encoding(tmp_path, monkeypatch, capsys):
+    monkeypatch.setattr("raftkit.commands.grade.session.open_pool", lambda *_: FakePool())
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "class/1002").mkdir(parents=True)
+    (tmp_path / "rubric.yaml").write_text("title: Übung\nseeds: 1\nparts: {2A: 10}\n", "cp1252")
+    (tmp_path / "decisions.yaml").write_text("1002: {points: 1, reason: später}\n", "cp1252")
+    xlsx(tmp_path, row("Name", "ID", "Grade") + row("Jiří Dvořák", 1002))
+    command = ["grade", "class", "--rubric", "rubric.yaml", "-o", "grades", "--trust", "--dry-run"]
+    assert run(command) == 0
+    said = capsys.readouterr().out
+    assert ("Jiří Dvořák" in said, said.count("assumed cp1252")) == (True, 2)
+    (tmp_path / "roster.csv").write_text("Name,ID,Grade\nИван Жуковин,1002,\n", "cp1251")
+    assert run(command) == 0
+    assert "roster.csv is not Unicode, so raftkit assumed cp1251" in capsys.readouterr().out
 
 
 def test_a_date_is_one_that_late_days_understand(tmp_path):
