@@ -50,7 +50,6 @@ from raftkit.support.text import pluralize, sanitize_line, shorten
 BOOK_FILE = "grades.json"
 STARVED = "Starved"
 """The kind of an end that only the host can bring about."""
-OTHER_SEED = "a run never reached the situation that its test checks, so raftkit used another seed"
 SCHEMA_VERSION = 1
 MOST_NOT_USED = 10
 
@@ -62,6 +61,13 @@ class Visibility(StrEnum):
     VERDICT = "verdict"  # its name, its points and how many runs passed
     POINTS = "points"  # its points alone, under a number instead of its name
     NOTHING = "nothing"  # not even that it exists: its points are in the course's files only
+
+
+def is_untested(verdict: Verdict, broke: FailureSignature | None) -> bool:
+    """Whether a run is vacuous or not applicable, and so says nothing about the submission."""
+    if broke is not None and broke.kind in MISSING_PARTS:
+        return False  # missing work, not a design: it gets no points
+    return verdict in (Verdict.VACUOUS, Verdict.NOT_APPLICABLE)
 
 
 class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -117,9 +123,7 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     @property
     def is_vacuous(self) -> bool:
         """Whether nothing broke, and what the test is about never happened, or cannot happen."""
-        if self.is_unwritten or (self.broke is not None and self.broke.kind in MISSING_PARTS):
-            return False  # missing work, not a design: it gets no points
-        return self.verdict in (Verdict.VACUOUS, Verdict.NOT_APPLICABLE)
+        return is_untested(self.verdict, self.broke) and not self.is_unwritten
 
     @property
     def is_disputed(self) -> bool:
@@ -130,9 +134,9 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     @property
     def doubt(self) -> str:
         """Why the staff should check this run; empty if its result is clear."""
-        if self.instead_of is not None and not self.unjudged:
-            return OTHER_SEED
-        return self.unjudged or (self.broke.summary if self.is_vacuous and self.broke else "")
+        if self.unjudged or not self.is_vacuous:
+            return self.unjudged
+        return self.broke.summary if self.broke else "the test is not applicable to this design"
 
 
 class TestGrade(msgspec.Struct, frozen=True, kw_only=True):
@@ -166,9 +170,9 @@ class TestGrade(msgspec.Struct, frozen=True, kw_only=True):
         return sum(bool(run.unjudged) for run in self.runs)
 
     @property
-    def doubtful(self) -> int:
-        """How many runs the staff should check: those that were not judged, or vacuous."""
-        return sum(bool(run.doubt) for run in self.runs)
+    def failed_runs(self) -> list[RunGrade]:
+        """The runs that count, and have not passed."""
+        return [run for run in self.runs if not run.has_passed and not run.unjudged]
 
     def reported(self, run: RunGrade) -> ReportedResult:
         """Return one of its runs as the reports of ``raftkit test`` and ``gotest`` take it."""
@@ -189,8 +193,7 @@ class TestGrade(msgspec.Struct, frozen=True, kw_only=True):
 
         The test's own failures come before the total limit.
         """
-        failed = [run for run in self.runs if not run.has_passed and not run.unjudged]
-        return max(failed, key=lambda run: (not run.is_over_total_limit, run.detail), default=None)
+        return max(self.failed_runs, key=lambda run: (not run.is_over_total_limit, run.detail), default=None)
 
 
 class PartGrade(msgspec.Struct, frozen=True, kw_only=True):
@@ -395,9 +398,9 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
         return any(run.broke and run.broke.kind == MACHINE_FAULT for test in self.tests for run in test.runs)
 
     @property
-    def doubtful(self) -> int:
-        """How many of the student's runs the staff should check."""
-        return sum(test.doubtful for test in self.tests)
+    def has_doubtful_runs(self) -> bool:
+        """Whether the staff should check one of the student's runs."""
+        return any(run.doubt for test in self.tests for run in test.runs)
 
 
 def refusal_in_words(refused: str) -> str:

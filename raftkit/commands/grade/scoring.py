@@ -34,6 +34,7 @@ from raftkit.commands.grade.gradebook import (
     StudentGrade,
     TestGrade,
     Visibility,
+    sum_points,
 )
 from raftkit.commands.grade.people.decisions import Decisions
 from raftkit.commands.grade.rubric import GradedTest, Rubric
@@ -63,11 +64,10 @@ def test_points(test: GradedTest, runs: Sequence[RunGrade]) -> Fraction | None:
     raftkit failed, or in which what the test is about never happened.
     """
     judged = [run for run in runs if not run.unjudged]
-    plain = sum(not run.is_vacuous for run in judged)
-    if len(runs) < len(test.seeds) or plain < ENOUGH * len(test.seeds):
+    vacuous = sum(run.is_vacuous for run in judged)
+    if len(runs) < len(test.seeds) or len(judged) - vacuous < ENOUGH * len(test.seeds):
         return None
     passed, disputed = sum(run.has_passed for run in judged), sum(run.is_disputed for run in runs)
-    vacuous = sum(run.verdict is Verdict.VACUOUS and run.is_vacuous for run in judged)
     shares = {
         test.points_for.share(passed, len(judged)),
         test.points_for.share(passed, len(judged) + disputed),
@@ -223,11 +223,10 @@ class Grader:
             None if test.test.name in withheld else own for test, own in zip(tests, points, strict=True)
         ]
         parts = part_grades(self._rubric, points)
-        known = [part.points for part in parts if part.points is not None]
         look = self._journal.find(prepared.submission.key, prepared.digest)
         found = look.found if look and look.refused and not prepared.refused else prepared.found
         return StudentGrade(
-            points=round(sum(known), 2) if len(known) == len(parts) else None,
+            points=sum_points([part.points for part in parts]),
             max_points=round_points(self._rubric.max_points),
             parts=parts,
             tests=tuple(test_grade(*one) for one in zip(tests, points, every, strict=True)),
@@ -250,7 +249,8 @@ class Grader:
     ) -> CountedRuns:
         """What is known of a test, and what is still to be run."""
         find = partial(self._find, prepared, key_of(test.test), together=together)
-        return counted_runs(test, find)
+        # A finished grading of an earlier simulator gets no new run, although its release has replaced fewer seeds.
+        return counted_runs(test, find, can_run=not self._mode.is_of_other_simulator)
 
     def _runs(
         self,

@@ -13,7 +13,7 @@ from raftkit.commands.grade.output.offered_choices import MARGIN, offer_choices
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.delivery import read_delivery
 from raftkit.errors import Refusal
-from raftkit.model import Failure, NotJudged, Result, Verdict
+from raftkit.model import NO_SNAPSHOTS, Failure, NotJudged, Result, Verdict
 
 RUBRIC = "title: Lab 2\nseeds: 4\nparts: {TestInitialElection2A: 10, TestReElection2A: 30}\n"
 UNSEEN = NotJudged(what="a reply with success", instead="<b>Reply(Err)", oracles=("commit_safety",))
@@ -25,6 +25,8 @@ END = {
     "starves": (Verdict.ERROR, "Starved", "Starved: no processor; twice"),
     "breaks raftkit": (Verdict.ERROR, "HarnessFault", "HarnessFault: raftkit's own code failed; twice"),
     "does nothing": (Verdict.VACUOUS, "Vacuous", ""),
+    "avoids it": (Verdict.NOT_APPLICABLE, "NotApplicable", ""),
+    "has no snapshots": (Verdict.NOT_APPLICABLE, NO_SNAPSHOTS, ""),
     "is not understood": (Verdict.PASSED, "", ""),
     "takes long": (Verdict.PASSED, "", ""),
     "is stopped": (Verdict.TIMED_OUT, "CpuLimit", ""),

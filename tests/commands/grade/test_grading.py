@@ -121,6 +121,8 @@ def test_a_run_on_which_raftkit_failed_is_repeated_only_on_request(folder: Path)
         pytest.param(
             ["does nothing", "fails", "passes", "passes", *["does nothing"] * 4], None, id="vacuous-once"
         ),
+        pytest.param(["avoids it"] * 8, None, id="never-applicable"),
+        pytest.param(["avoids it", *["passes"] * 3, *["avoids it"] * 4], None, id="not-applicable-once"),
         pytest.param(["breaks raftkit"], None, id="our-fault-among-passes"),
         pytest.param(["breaks raftkit", "fails"], None, id="our-fault-instead-of-a-failure"),
         pytest.param(["breaks raftkit", "fails", "fails", "fails"], 0, id="our-fault-that-does-not-matter"),
@@ -164,6 +166,20 @@ def test_a_run_in_which_nothing_happened_is_repeated_with_another_seed(folder: P
     again = FakePool(ends)
     assert graded(folder, again, resume=True).students[0] == alice
     assert not again.made
+
+
+@pytest.mark.parametrize(
+    ("end", "points", "seeds"), [("avoids it", 40, {1, 2, 3, 4, 5}), ("has no snapshots", 30, {1, 2, 3, 4})]
+)
+def test_a_design_gets_another_seed_but_a_missing_feature_does_not(
+    folder: Path, end: str, points: int, seeds: set[int]
+) -> None:
+    """Both runs are not applicable."""
+    pool = FakePool({("alice", 2): end})
+    book = graded(folder, pool)
+    assert book.students[0].points == points
+    assert not any("alice" in question.students for question in book.to_decide)
+    assert {seed for student, _, seed in pool.made if student == "alice"} == seeds
 
 
 def test_a_package_that_is_installed_later_needs_no_more_than_resume(folder: Path) -> None:

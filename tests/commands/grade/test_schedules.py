@@ -13,7 +13,7 @@ from typer.testing import CliRunner
 
 from raftkit.cli import app
 from raftkit.commands.grade import GradeError, gradescope_autograder, grading, read_gradebook, session
-from raftkit.commands.grade.rubric import reader
+from raftkit.commands.grade.rubric import GradedTest, reader
 from raftkit.errors import RaftkitError, SuiteError
 from raftkit.model import CHECKS, MACHINE_FAULT, SIMULATOR_VERSION, Verdict
 
@@ -203,6 +203,19 @@ def test_other_points_in_the_rubric_need_no_run(course):
     assert course.grade("--resume", rubric=RUBRIC.replace("10", "20")) == set()
     assert points() == {"ada": 20, "bob": 10}
     assert read_gradebook(Path("out")).students[1].tests[0].runs[0].failure.kind == "NoLeader"
+
+
+def test_a_run_that_was_not_applicable_leads_to_a_question_and_to_no_run(course, monkeypatch):
+    """Earlier releases tried no other seed, and counted such a run as failed."""
+    monkeypatch.setitem(END, "fails", END["avoids it"])
+    with monkeypatch.context() as patch:
+        patch.setattr(GradedTest, "other_seeds", ())
+        course.grade_long_ago()
+    other_rubric = RUBRIC.replace("10", "20")
+    assert (course.grade("--resume", rubric=other_rubric), points()) == (set(), {"ada": 20, "bob": None})
+    assert "No grade: bob" in course.told
+    decide("bob: {tests: {TestWaits: 20}}")
+    assert (course.grade("--resume", rubric=other_rubric), points()["bob"]) == (set(), 20)
 
 
 def test_the_choice_among_rafts_that_were_all_run_needs_no_run(course):

@@ -1,4 +1,4 @@
-"""Which runs of a test count: those with the rubric's seeds, or with others where its situation never arose.
+"""Which runs of a test count: those with the rubric's seeds, or others in place of vacuous or not applicable ones.
 
 A test with five seeds gets up to five other ones, and a test with fewer than three gets up to three.
 """
@@ -7,8 +7,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from raftkit.commands.grade.execution.journal import JournalEntry
+from raftkit.commands.grade.gradebook import is_untested
 from raftkit.commands.grade.rubric import GradedTest
-from raftkit.model import Verdict
 from raftkit.model.failure_kinds import Trait, has_trait
 
 
@@ -31,11 +31,13 @@ class CountedRuns:
     is_lost: bool = False
 
 
-def counted_runs(test: GradedTest, find: Callable[[int], JournalEntry | None]) -> CountedRuns:
+def counted_runs(
+    test: GradedTest, find: Callable[[int], JournalEntry | None], *, can_run: bool = True
+) -> CountedRuns:
     """Choose the runs that count; ``find`` returns what is known of a seed.
 
     Others are asked for once all of the rubric's seeds are known, and only as many as are needed: so the choice
-    follows from the seeds, not from the order in which runs end.
+    follows from the seeds, not from the order in which runs end. Without ``can_run``, none are asked for.
     """
     found = {seed: find(seed) for seed in test.seeds}
     known = [line for line in found.values() if line is not None]
@@ -53,9 +55,10 @@ def counted_runs(test: GradedTest, find: Callable[[int], JournalEntry | None]) -
     for seed in test.other_seeds:
         if len(others) + len(missing) == len(vacuous):
             break
-        if (line := find(seed)) is None:
+        line = find(seed)
+        if line is None and can_run:
             missing.append(seed)
-        elif not _is_vacuous(line):
+        elif line is not None and not _is_vacuous(line):
             others.append(line)
     instead_of = {line.seed: seed for line, seed in zip(others, vacuous, strict=False)}
     kept = [line for line in known if line.seed not in instead_of.values()]
@@ -69,4 +72,4 @@ def _break_one_rule(lines: list[JournalEntry]) -> bool:
 
 
 def _is_vacuous(line: JournalEntry) -> bool:
-    return line.verdict is Verdict.VACUOUS and not line.unjudged
+    return is_untested(line.verdict, line.broke) and not line.unjudged

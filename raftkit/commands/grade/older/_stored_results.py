@@ -238,8 +238,7 @@ class StoredGrader:
             return {None: _as_today(msgspec.structs.replace(stored, points=points), prepared)}
 
         for test in () if refusal(prepared, runs) or prepared.unreadable else rubric.tests:
-            # The seeds that replace vacuous runs are not required: early releases tried none.
-            if set(grader.counted(prepared, test).missing) & set(test.seeds):
+            if grader.counted(prepared, test).missing:
                 raise RunsNeeded(f"{prepared.submission.student} lacks runs of {test.test.name}")
         return {apart: self._with_stored_evidence(grade, work) for apart, grade in counted.items()}
 

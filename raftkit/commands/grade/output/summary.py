@@ -5,7 +5,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from raftkit.commands.grade.execution.worker import CANNOT_RUN
-from raftkit.commands.grade.gradebook import OTHER_SEED, Gradebook, PartGrade, StudentGrade, TestGrade
+from raftkit.commands.grade.gradebook import Gradebook, PartGrade, StudentGrade, TestGrade
 from raftkit.commands.grade.output._tables import number
 from raftkit.commands.grade.submissions.delivery_preview import name_column
 from raftkit.report.log_view import cells
@@ -15,6 +15,7 @@ ROW_WIDTH = 80
 """Of a student's row, where no terminal says how wide it is."""
 NAME_WIDTH = 26
 """It leaves room for one part and a kind of failure, or for four parts."""
+OTHER_SEED = "a run never reached the situation that its test checks, so raftkit used another seed"
 
 Line = tuple[str, str]
 """A text and its style."""
@@ -70,8 +71,7 @@ def _part_points(part: PartGrade) -> str:
 
 
 def _kinds(test: TestGrade) -> list[str]:
-    failed = [run for run in test.runs if not run.has_passed and not run.unjudged]
-    kinds = (sanitize_line(run.broke.kind) if run.broke else run.verdict.value for run in failed)
+    kinds = (sanitize_line(run.broke.kind) if run.broke else run.verdict.value for run in test.failed_runs)
     return ["code failed to load" if kind == CANNOT_RUN else kind for kind in kinds]
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from raftkit.commands.grade.gradebook import OTHER_SEED, StudentGrade, TestGrade, refusal_line
+from raftkit.commands.grade.gradebook import StudentGrade, TestGrade, refusal_line
 from raftkit.commands.grade.output._tables import number
 from raftkit.commands.grade.people.decision_lines import yaml_text
 from raftkit.commands.grade.question import Topic
@@ -145,7 +145,7 @@ def _doubts(tests: Sequence[TestGrade]) -> list[str]:
     return [
         f"{test.name}: {pluralize(len(doubts), 'run')} of {len(test.runs)}, {doubts[0]}"
         for test in tests
-        if (doubts := [run.doubt for run in test.runs if run.doubt not in ("", OTHER_SEED)])
+        if (doubts := [run.doubt for run in test.runs if run.doubt])
     ]
 
 

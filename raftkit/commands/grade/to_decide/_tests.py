@@ -64,4 +64,4 @@ def failed_by_all(facts: ClassFacts) -> Questions:
 
 def _failed_run(test: TestGrade) -> RunGrade | None:
     """A run that needs a part which the submission lacks costs points, too."""
-    return next((run for run in test.runs if not (run.has_passed or run.unjudged or run.is_vacuous)), None)
+    return next((run for run in test.failed_runs if not run.is_vacuous), None)

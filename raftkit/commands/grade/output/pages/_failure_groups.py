@@ -136,9 +136,8 @@ def failing(students: Iterable[StudentGrade]) -> Iterator[Case]:
     """Yield every run that costs points, in the gradebook's order."""
     for student in students:
         for test in student.tests:
-            for run in test.runs:
-                if not run.has_passed and not run.unjudged:
-                    yield Case(student, test, run)
+            for run in test.failed_runs:
+                yield Case(student, test, run)
 
 
 def student_problems(student: StudentGrade) -> list[Problem]:
