@@ -8,8 +8,7 @@
     DIR/feedback.zip                                    the students' reports, for Canvas and Moodle to hand out
     DIR/decisions.yaml                                  what the staff decides; raftkit adds only comments to it
     DIR/decided.json                                    which submission each of those lines was about
-    DIR/students/NAME/junit.xml                         for one student: what the rubric lets it see
-    DIR/students/NAME/results.json                      for Gradescope, which hides what is marked as hidden
+    DIR/students/NAME/junit.xml  results.json           for one student: what the rubric lets it see
     DIR/evidence/KEY/submission/                        what that student handed in, as it was run
     DIR/evidence/KEY/traces/TEST-SEED/                  one failure of a test: trace.jsonl and result.json
     DIR/evidence/KEY/message_check.json                 whether its servers got their commands by messages
@@ -60,7 +59,11 @@ class Visibility(StrEnum):
     ALL = "all"
     VERDICT = "verdict"  # its name, its points and how many runs passed
     POINTS = "points"  # its points alone, under a number instead of its name
-    NOTHING = "nothing"  # not even that it exists: its points are in the course's files only
+    NOTHING = "nothing"  # its points are in the course's files only
+
+    @property
+    def hides_name(self) -> bool:
+        return self in (Visibility.POINTS, Visibility.NOTHING)
 
 
 def is_untested(verdict: Verdict, broke: FailureSignature | None) -> bool:
@@ -339,6 +342,11 @@ class StudentGrade(msgspec.Struct, frozen=True, kw_only=True):
     def report_folder(self) -> str:
         """The student's folder in ``students/``."""
         return self.report_name or self.key
+
+    @property
+    def hides_points(self) -> bool:
+        """Whether the student sees only a part of the points. A total by hand says nothing about hidden tests."""
+        return not self.is_by_hand and any(test.sees is Visibility.NOTHING for test in self.tests)
 
     @property
     def total_limit_note(self) -> str:

@@ -1,12 +1,16 @@
-"""Grading one submission where a platform waits for it: against a deadline, its results on disk from the first moment.
+"""Grading one submission where a platform waits for it: against a deadline.
 
 A platform that ends a grading which takes too long reads none of its results. So this one ends by itself before
 that, and what was not run is open: it says so, and the points that were earned stand.
+
+There are no results before the runs have ended. If raftkit fails or is killed, Gradescope therefore finds none, and
+reports that "the autograder failed to execute correctly". It would take a preliminary score for the grade.
 """
 
 import os
 import shutil
 from collections.abc import Callable, Generator, Iterable
+from contextlib import closing
 from dataclasses import replace
 from importlib.metadata import requires, version
 from importlib.resources import files
@@ -22,11 +26,12 @@ from raftkit.commands.grade.execution.fingerprint import GradeError
 from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask, GradingWorker
 from raftkit.commands.grade.gradebook import StudentGrade, Visibility
 from raftkit.commands.grade.grading import Grading
-from raftkit.commands.grade.output._gradescope import gradescope_results
+from raftkit.commands.grade.output._gradescope import gradescope_results, hidden_tests
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.rubric import Rubric
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.submission import submission_at
+from raftkit.errors import MachineFault
 from raftkit.report.screen.terminal import print_error
 from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.runs.after_verdict import SEARCH_FOR_CAUSES, after_verdict
@@ -51,14 +56,12 @@ class DeadlinePool:
 
     Args:
         is_over: Whether the time is up; asked ten times a second. A run under way is given up then.
-        after_each: Called when a run has been settled.
     """
 
     jobs = 1
 
-    def __init__(self, is_over: Callable[[], bool], after_each: Callable[[], None]) -> None:
+    def __init__(self, is_over: Callable[[], bool]) -> None:
         self._is_over = is_over
-        self._after_each = after_each
         self._worker = GradingWorker(is_over)
 
     def outcomes(
@@ -69,11 +72,9 @@ class DeadlinePool:
             if self._is_over() or should_stop():
                 return
             try:
-                outcome = self._worker.make(task)
+                yield self._worker.make(task)
             except RunCancelled:
                 return
-            yield outcome
-            self._after_each()
 
     def close(self) -> None:
         """End the runner child."""
@@ -89,7 +90,7 @@ def grade_one(
     isolation: str,
     is_over: Callable[[], bool],
 ) -> StudentGrade:
-    """Grade a submission, and keep ``results`` up to date as each run ends, in Gradescope's format.
+    """Grade a submission, and write ``results`` in Gradescope's format.
 
     Args:
         rubric: What is run, and what it is worth.
@@ -99,34 +100,38 @@ def grade_one(
 
     Raises:
         RaftkitError: The rubric asks for another simulator version.
+        MachineFault: No test has a verdict, and the submission is not the reason.
         OSError: Results cannot be written.
     """
+    file = OutputFile(results, GRADESCOPE_RESULTS)
+    file.remove()
     rubric.require_its_simulator()
     grading = Grading(rubric, [submission_at(submission, KEY)], folder, isolation=isolation)
     grading.open(resume=False)
     results.parent.mkdir(parents=True, exist_ok=True)
 
     def write() -> None:
-        so_far = results_so_far(grading.students(KEY)[0], grading.done, grading.total)
-        # Students see neither this field nor the output. A hidden test would hide their total, too.
-        warnings = _for_staff(grading)
-        if warnings:
-            so_far["extra_data"] = {"warnings": warnings}
-        OutputFile(results, GRADESCOPE_RESULTS).write_value(so_far)
+        grade = grading.students(KEY)[0]
+        file.write_value(results_so_far(grade, grading.done, grading.total, _for_staff(grading)))
 
-    write()
-    pool = DeadlinePool(is_over, write)
-    try:
+    with closing(DeadlinePool(is_over)) as pool:
         grading.run(pool, lambda _: None)
-        grading.check_messages(pool, lambda _: None)
+        _require_a_verdict(grading.students(KEY)[0])
+        write()  # the points are final, and must outlive the search for causes
         with after_verdict(SEARCH_FOR_CAUSES, print_error):
+            grading.check_messages(pool, lambda _: None)
             grading.examine(pool, lambda _: None)
-    finally:
-        pool.close()
-        write()
-        for warning in _for_staff(grading):
-            print_error(f"warning: {warning}")
+    write()
+    for warning in _for_staff(grading):
+        print_error(f"warning: {warning}")
     return grading.students(KEY)[0]
+
+
+def _require_a_verdict(grade: StudentGrade) -> None:
+    faults = (run.unjudged for test in grade.tests for run in test.runs if run.unjudged)
+    fault = grade.unreadable or next(faults, "")
+    if fault and all(test.points is None for test in grade.tests):
+        raise MachineFault(f"the submission could not be graded: {fault}")
 
 
 def _for_staff(grading: Grading) -> list[str]:
@@ -150,14 +155,17 @@ def hides_total(rubric: Rubric) -> bool:
     return any(test.sees is Visibility.NOTHING for test in rubric.tests)
 
 
-def results_so_far(grade: StudentGrade, done: int, total: int) -> dict[str, Any]:
-    """Return ``results.json`` with the points that are sure, where the sum is not known.
+def results_so_far(grade: StudentGrade, done: int, total: int, warnings: list[str]) -> dict[str, Any]:
+    """Return Gradescope's own ``results.json``: with hidden tests, and with the sure points if the sum is not known.
 
     Gradescope requires a score. So a submission that cannot be run has 0, and the text says that this is no grade.
     """
     results = gradescope_results(grade)
+    results["tests"] += hidden_tests(grade)
+    if warnings:  # Gradescope shows this field to no student. A hidden test would hide their total, too.
+        results["extra_data"] = {"warnings": warnings}
     if grade.points is not None:
-        return results
+        return results | {"score": grade.points}
     if grade.refused:
         results["output"] += f"\n{NOT_RUN}"
     elif done < total:

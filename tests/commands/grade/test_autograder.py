@@ -10,9 +10,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from grade_fakes import FakePool
 
 from raftkit.cli.commands import run
-from raftkit.commands.grade import StudentGrade
+from raftkit.commands.grade import StudentGrade, gradescope_autograder
 from raftkit.commands.grade.gradebook import PartGrade, RunGrade, TestGrade, Visibility
 from raftkit.commands.grade.gradescope_autograder import fitted, grade_one, results_so_far
 from raftkit.commands.grade.grading import TRUSTED
@@ -116,17 +117,18 @@ def test_when_the_time_is_up_at_once_there_are_results_all_the_same(root):
 
 @pytest.mark.slow
 def test_points_that_were_earned_outlive_the_end_of_the_time(tmp_path, course):
-    """The first test passes, the second never ends and is given up; what is known is on disk all along."""
+    """The first test passes, the second never ends and is given up; until then, there are no results."""
     file, submission = tmp_path / "results.json", tmp_path / "submission"
     submission.mkdir()
     (submission / "raft.py").write_text(NEVER_STARTS)
     (submission / "base.py").write_bytes((ROOT / "impls/reference/raft.py").read_bytes())
-    seen = []
+    had_results = []
     until_running = counting(3)
 
     def is_over() -> bool:
-        seen.append(json.loads(file.read_text()))
-        return sum("score" in test for test in seen[-1]["tests"]) == 1 and until_running()
+        had_results.append(file.exists())
+        journal = tmp_path / "grading/journal.jsonl"
+        return journal.exists() and "TestInitialElection2A" in journal.read_text() and until_running()
 
     grade = grade_one(
         load_rubric(course / "rubric.yaml"), submission, file, tmp_path / "grading",
@@ -137,8 +139,7 @@ def test_points_that_were_earned_outlive_the_end_of_the_time(tmp_path, course):
     assert told["score"] == 10
     assert "1 of 2 runs" in told["output"]
     assert ["score" in test for test in told["tests"]] == [True, False]
-    assert seen[0]["score"] == 0
-    assert len(seen) > 3
+    assert had_results[:3] == [False] * 3
 
 
 def counting(calls: int) -> Callable[[], bool]:
@@ -162,10 +163,46 @@ def test_what_the_host_spoilt_leaves_the_rest_of_the_points(tmp_path):
     )  # fmt: skip
     part = PartGrade(name="2A", points=None, max_points=10.0)
     grade = StudentGrade(student="s", key="s", points=None, max_points=10.0, parts=(part,), tests=tests)
-    told = results_so_far(grade, 2, 2)
+    told = results_so_far(grade, 2, 2, [])
     assert told["score"] == 5
     assert "may not be your fault" in told["output"]
     assert "score" not in told["tests"][1]
+
+
+def autograde_with(pool, course: Path, monkeypatch) -> int:
+    monkeypatch.setattr(gradescope_autograder, "DeadlinePool", lambda _: pool)
+    monkeypatch.chdir(course)
+    Path("submission").mkdir(exist_ok=True)
+    Path("submission/raft.py").write_text("code")
+    return run(
+        [
+            "grade",
+            "autograder",
+            "submission",
+            "--rubric",
+            "rubric.yaml",
+            "--results",
+            "results.json",
+            "--trust",
+        ]
+    )
+
+
+@pytest.mark.parametrize("end", ["raises", "breaks raftkit", "starves"])
+def test_an_autograder_that_fails_leaves_no_score(course, monkeypatch, end):
+    """Gradescope then reports an error. Not even an earlier result remains."""
+    assert autograde_with(FakePool(), course, monkeypatch) == 0
+    pool = FakePool({("submission", 1): end})  # "raises" is no known end, so the pool does
+    assert autograde_with(pool, course, monkeypatch) == 3
+    assert not (course / "results.json").exists()
+
+
+def test_gradescope_gets_the_total_with_the_hidden_tests(course, monkeypatch):
+    (course / "rubric.yaml").write_text(RUBRIC.replace("points: 5", "points: 5, students_see: nothing"))
+    assert autograde_with(FakePool(), course, monkeypatch) == 0
+    told = json.loads((course / "results.json").read_text())
+    assert told["score"] == 15
+    assert [test["visibility"] for test in told["tests"]] == ["visible", "hidden"]
 
 
 def test_a_submission_without_code_has_the_score_that_the_docs_name(tmp_path, course):

@@ -9,6 +9,7 @@ import msgspec
 import pytest
 
 from raftkit.commands.grade import Gradebook, PartGrade, RunGrade, StudentGrade, TestGrade, Visibility
+from raftkit.commands.grade.gradescope_autograder import results_so_far
 from raftkit.commands.grade.output._gradescope import gradescope_results
 from raftkit.commands.grade.output._junit import junit_report
 from raftkit.commands.grade.output._tables import canvas_table, grades_table, moodle_table
@@ -124,7 +125,7 @@ def test_gradescope_gets_a_score_only_where_there_is_a_grade() -> None:
 
 def test_gradescope_counts_what_it_hides() -> None:
     """Hidden from the student, with its points, without a word of why."""
-    results = gradescope_results(student("alice", 5.0, sees=Visibility.NOTHING))
+    results = results_so_far(student("alice", 5.0, sees=Visibility.NOTHING), 1, 1, [])
     (hidden,) = results["tests"]
     assert (results["score"], hidden["score"], hidden["visibility"]) == (5.0, 5.0, "hidden")
     assert "Trap" not in msgspec.json.encode(results).decode()

@@ -62,7 +62,7 @@ def test_the_staff_is_told_and_the_student_is_not(tmp_path):
     book = graded(tmp_path, CheckingPool(found=FOUND))
     page, own = (tmp_path / "grades/index.html").read_text(), tmp_path / "grades/students/one"
     results = json.loads((own / "results.json").read_text())
-    for_staff = page, str(results.pop("extra_data")), str(book.warnings), offered_text(book, tmp_path)
+    for_staff = page, str(book.warnings), offered_text(book, tmp_path)
     assert all("server 1 applied" in text and "raft/raft.go:14" in text for text in for_staff)
     assert (page.count("server 1 applied &lt;b&gt;"), ": func len() {}" in page) == (1, True)
     for_student = str(results), (own / "report.html").read_text(), (own / "junit.xml").read_text()
@@ -134,7 +134,7 @@ def test_servers_that_share_their_commands_in_memory_are_seen_in_a_run(tmp_path)
     edit(lab / "raft.go", "rf.log.at(index).Command", "find(rf.log.at(index).Command)")
     parts = "{TestInitialElection2A: 1, TestBasicAgree2B: 1}"
     (tmp_path / "rubric.yaml").write_text(f"tests_from: handout\nseeds: 1\nparts: {parts}\n")
-    with closing(DeadlinePool(lambda: False, lambda: None)) as pool:
+    with closing(DeadlinePool(lambda: False)) as pool:
         honest, shares = graded(tmp_path, pool, isolation="sealed").students
     assert (honest.points, honest.suspicions, honest.messages_not_checked) == (2, (), "")
     (suspicion,) = shares.suspicions

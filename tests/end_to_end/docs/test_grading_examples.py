@@ -50,4 +50,4 @@ def test_its_command_grades_what_was_checked_out(steps, tmp_path):
     (artifact,) = [step["with"]["path"] for step in steps if "upload-artifact" in step.get("uses", "")]
     assert list((tmp_path / artifact).glob("*/report.html"))
     judged = tmp_path / shlex.split(steps[-1]["run"])[-1]
-    assert [test["status"] for test in json.loads(judged.read_text())["tests"]] == ["passed", "passed"]
+    assert [test["status"] for test in json.loads(judged.read_text())["tests"]] == ["passed"]  # one is hidden

@@ -16,7 +16,7 @@ from raftkit.commands.bisect.run import Bisect
 from raftkit.commands.grade.execution.fingerprint import ResumeFingerprint as GradingAsked
 from raftkit.commands.grade.execution.journal import JournalEntry
 from raftkit.commands.grade.gradebook import Gradebook, StudentGrade, Visibility
-from raftkit.commands.grade.output._gradescope import gradescope_results
+from raftkit.commands.grade.gradescope_autograder import results_so_far
 from raftkit.commands.stress.json_report import stress_report
 from raftkit.commands.zoo import COLUMNS, KillMatrix, Mutant, MutantTestRun
 from raftkit.commands.zoo.matrix import cell
@@ -59,7 +59,7 @@ def json_fields() -> Tree:
         "zoo --json": fields(_matrix().as_json()),
         "zoo zoo.jsonl": typed(MutantTestRun),
         "grade grades.json": typed(Gradebook),
-        "grade results.json": fields(gradescope_results(_student())),
+        "grade results.json": fields(results_so_far(_student(), 1, 1, ["x"])),
         "grade asked.json": typed(GradingAsked),
         "grade journal.jsonl": typed(JournalEntry),
     }

@@ -113,7 +113,7 @@ def test_another_complaint_of_the_same_kind_is_not_folded(tmp_path):
     complaints = {"TestTerm3A": "a new server is in term 1", "TestStart3B": "a follower took a command"}
     tests = [
         graded(
-            name, "3A", 0.0, 15.0, (failed(1, FailureSignature(kind="TestFailed", place=name, summary=text)),)
+            name, "2C", 0.0, 15.0, (failed(1, FailureSignature(kind="TestFailed", place=name, summary=text)),)
         )
         for name, text in complaints.items()
     ]
@@ -280,6 +280,17 @@ def test_who_has_points_by_hand_needs_no_decision(tmp_path):
     assert "1 case to decide" in read(tmp_path / "index.html").text
     for grade, shown in ((waiting, "–"), (decided, "5")):
         assert f"Dan {shown} of 60 points Your submission could not be run" in page_of(grade, tmp_path).text
+
+
+@pytest.mark.parametrize("refused", ["", "raft.py does not compile"])
+def test_points_by_hand_leave_nothing_open_in_the_report(tmp_path, refused):
+    waiting = student("Dan", "dan", graded("TestA", "2A", None, 20.0, ()), refused=refused)
+    decided = msgspec.structs.replace(waiting, points=5.0, is_by_hand=True, decision="5 points: looked at it")
+    text = page_of(decided, tmp_path).text
+    assert "5 of 60 points" in text
+    assert "looked at it" in text
+    assert "not decided" not in text
+    assert ("no verdict" in text) == (not refused)  # a test that has run keeps its row
 
 
 @pytest.mark.parametrize("sees", list(Visibility))

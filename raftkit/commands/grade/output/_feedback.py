@@ -16,7 +16,7 @@ def test_feedback(test: TestGrade) -> str:
     if test.judged:
         lines.append(f"{test.passed} of {test.judged} runs passed; points: {test.points_for}")
     if test.points is None:
-        lines.append("this test has no verdict yet, and you have not lost points for it")
+        lines.append("this test has no verdict")
     elif test.unjudged:
         lines.append(f"{test.unjudged} more runs have no verdict, and do not count")
     if failed := test.first_failure:
@@ -39,6 +39,13 @@ def refusal(grade: StudentGrade) -> str:
     return "\n".join(filter(None, lines))
 
 
-def decision(grade: StudentGrade) -> str:
-    """What the staff has decided; empty where nothing was."""
-    return f"Decided by the course staff: {sanitize_line(grade.decision)}" if grade.decision else ""
+def score_notes(grade: StudentGrade) -> list[str]:
+    """Return what the staff has decided, and what the visible points leave out. ``grade`` is not redacted."""
+    notes = [f"Decided by the course staff: {sanitize_line(grade.decision)}"] if grade.decision else []
+    left_out = ["hidden tests"] if grade.hides_points else []
+    # A deduction applies to the whole grade, so a sum of only some tests has none.
+    if grade.decision and (grade.hides_points or grade.points is None):
+        left_out.append("any deduction, such as for late days")
+    if left_out:
+        notes.append(f"The points that you see are not your grade: they leave out {' and '.join(left_out)}.")
+    return notes

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from raftkit.commands.grade.gradebook import StudentGrade, TestGrade, Visibility
-from raftkit.commands.grade.output._feedback import decision, refusal, test_feedback
+from raftkit.commands.grade.output._feedback import refusal, score_notes, test_feedback
 from raftkit.commands.grade.output._visibility import redact_for_student
 from raftkit.support.text import sanitize_line
 
@@ -15,27 +15,19 @@ NOT_JUDGED = (
 
 
 def gradescope_results(grade: StudentGrade) -> dict[str, Any]:
-    """Return the content of Gradescope's ``results.json``.
-
-    Without a grade there is no score: Gradescope then tells the course's staff that something went
-    wrong, and deducts nothing. Tests of which the student sees nothing are marked ``hidden``;
-    Gradescope shows them to the staff alone, and counts them.
-    """
+    """Return the ``results.json`` that a student may read. Without a grade, it has no score."""
     seen = redact_for_student(grade)
+    problem = NOT_JUDGED if grade.points is None else ""
+    if grade.refused:
+        problem = refusal(seen)
     results: dict[str, Any] = {
-        "output": "\n".join(filter(None, (_why_no_grade(seen, grade), decision(grade)))),
+        "output": "\n".join(filter(None, (problem, *score_notes(grade)))),
         "output_format": "text",
         "visibility": "visible",
         "stdout_visibility": "hidden",
-        "tests": [*(_test(test) for test in seen.tests), *_hidden(grade)],
+        "tests": [_test(test) for test in seen.tests],
     }
-    if grade.suspicions:  # Gradescope shows this field to no student
-        results["extra_data"] = {"warnings": [grade.staff_warning]}
-    return results if grade.points is None else {"score": grade.points, **results}
-
-
-def _why_no_grade(seen: StudentGrade, grade: StudentGrade) -> str:
-    return refusal(seen) if seen.refused else NOT_JUDGED if grade.points is None else ""
+    return results if grade.points is None else {"score": seen.points, **results}
 
 
 def _test(test: TestGrade) -> dict[str, Any]:
@@ -49,7 +41,8 @@ def _test(test: TestGrade) -> dict[str, Any]:
     return entry | _score(test)
 
 
-def _hidden(grade: StudentGrade) -> Iterator[dict[str, Any]]:
+def hidden_tests(grade: StudentGrade) -> Iterator[dict[str, Any]]:
+    """Yield the entries that only Gradescope itself may get: it counts them, and shows them to the staff alone."""
     for test in grade.tests:
         if test.sees is Visibility.NOTHING:
             entry = {"name": f"{test.part} {test.name}", "max_score": test.max_points, "visibility": "hidden"}

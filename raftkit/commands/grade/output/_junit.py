@@ -1,7 +1,7 @@
 """``junit.xml`` of one student: a case for each test, as the student may see it."""
 
 from raftkit.commands.grade.gradebook import StudentGrade, TestGrade
-from raftkit.commands.grade.output._feedback import decision, refusal, test_feedback
+from raftkit.commands.grade.output._feedback import refusal, score_notes, test_feedback
 from raftkit.commands.grade.output._visibility import redact_for_student
 from raftkit.report.files.junit import JunitCase, JunitOutcome, junit_xml
 
@@ -18,7 +18,7 @@ def junit_report(grade: StudentGrade, title: str) -> bytes:
         )
         for test in seen.tests
     ]
-    return junit_xml(title, cases, decision(grade) if grade.decision else "")
+    return junit_xml(title, cases, "\n".join(score_notes(grade)))
 
 
 def _outcome(test: TestGrade, refused: str) -> JunitOutcome | None:

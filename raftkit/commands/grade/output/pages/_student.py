@@ -6,15 +6,14 @@ from typing import Any
 import msgspec
 
 from raftkit.commands.grade.gradebook import StudentGrade
+from raftkit.commands.grade.output._feedback import score_notes
 from raftkit.commands.grade.output._visibility import redact_for_student
 from raftkit.commands.grade.output.pages._failure_groups import Case, Problem, student_problems
 from raftkit.commands.grade.output.pages._templates import render_page
 from raftkit.errors import RaftkitError
 from raftkit.report.checks.unchecked import UncheckedSummary
 from raftkit.report.timeline import write_report
-from raftkit.support.explaining_limits import (
-    is_too_long,
-)
+from raftkit.support.explaining_limits import is_too_long
 from raftkit.support.files import AtomicFile
 from raftkit.support.paths import TRACE_FILE
 from raftkit.support.text import without_numbers
@@ -45,6 +44,7 @@ def write_student_page(grade: StudentGrade, title: str, folder: Path) -> None:
         problems=[(problem, _is_told_before(found[:place], problem)) for place, problem in enumerate(found)],
         drawn=_draw(found, folder, page.with_name(TIMELINE)),
         timeline=TIMELINE,
+        score_notes=score_notes(grade),
         fails_only_apart=_fails_only_apart(grade, seen),
         unchecked=UncheckedSummary(
             run.not_judged + run.not_read for test in seen.tests for run in test.runs
