@@ -49,6 +49,7 @@ from raftkit.support.text import pluralize, sanitize_line, shorten
 BOOK_FILE = "grades.json"
 STARVED = "Starved"
 """The kind of an end that only the host can bring about."""
+NEEDS_PACKAGE = "it needs a package that this machine lacks"
 SCHEMA_VERSION = 1
 MOST_NOT_USED = 10
 
@@ -79,8 +80,7 @@ class RunGrade(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     Attributes:
         unjudged: Why this run says nothing about the submission, a sentence; empty when it does.
         broke: What broke, and its ``key``, equal for failures that belong together; None for a pass.
-        repeat: The command that runs it again, in the folder that was handed in; empty for a pass, and if it would
-            have to name a hidden test.
+        repeat: The command that runs it again, in the folder that was handed in; empty for a pass.
         failure: The evidence; kept of the first failure of each test, by its seed.
         trace: That run's folder below ``DIR``: ``trace.jsonl``, ``result.json``; empty when none was kept.
         tries: How many times it was run: twice where the host may have been at fault.

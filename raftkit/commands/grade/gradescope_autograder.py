@@ -31,6 +31,7 @@ from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.rubric import Rubric
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.submission import submission_at
+from raftkit.commands.grade.suite_trial import own_tests
 from raftkit.errors import MachineFault
 from raftkit.report.screen.terminal import print_error
 from raftkit.runner.child.client import RunCancelled, never_cancel
@@ -198,10 +199,11 @@ def make_autograder(folder: Path, rubric_file: Path | None) -> Rubric:
         RaftkitError: It asks for another simulator version.
         OSError: It cannot be written.
     """
-    with_suites = _with_suites(rubric_file) if rubric_file else []
+    with_suites = []
     handout = None
     if rubric_file:
         rubric = load_rubric(rubric_file)
+        with_suites = _with_suites(rubric, rubric_file)
         rubric.require_its_simulator()
         handout = rubric.handout
     of_handout = _without_solution(handout) if handout else {}
@@ -242,13 +244,11 @@ def _without_solution(handout: Handout) -> dict[str, bytes]:
     return handout.files | handout.spare_files | handout.vendor[1] | handout.module_file()
 
 
-def _with_suites(rubric_file: Path) -> list[tuple[Path, str]]:
+def _with_suites(rubric: Rubric, rubric_file: Path) -> list[tuple[Path, str]]:
     """The rubric and the suites beside it, with what each is called in the folder."""
-    rubric = load_rubric(rubric_file)
     beside = rubric_file.resolve().parent
-    own = {Path(test.test.suite).resolve() for test in rubric.suite_tests}
     found = [(rubric_file, RUBRIC_FILE)]
-    for suite in sorted(suite for suite in own if not suite.is_relative_to(suites_dir().resolve())):
+    for suite in sorted({Path(test.test.suite).resolve() for test in own_tests(rubric)}):
         if not suite.is_relative_to(beside):
             raise GradeError(
                 f"{suite} is not in the rubric's folder, {beside}\n  try: put the suite beside the rubric"

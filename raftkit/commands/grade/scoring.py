@@ -27,13 +27,13 @@ from raftkit.commands.grade.execution.evidence import (
 from raftkit.commands.grade.execution.journal import JournalEntry, KnownRuns, key_of
 from raftkit.commands.grade.execution.worker import Placement
 from raftkit.commands.grade.gradebook import (
+    NEEDS_PACKAGE,
     ApartOnly,
     ApartTest,
     PartGrade,
     RunGrade,
     StudentGrade,
     TestGrade,
-    Visibility,
     sum_points,
 )
 from raftkit.commands.grade.people.decisions import Decisions
@@ -41,7 +41,8 @@ from raftkit.commands.grade.rubric import GradedTest, Rubric
 from raftkit.commands.grade.submissions.shared_variables import shared_variables
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
 from raftkit.commands.grade.total_time import Overrun, find_overruns
-from raftkit.commands.grade.unwritten_parts import unwritten_tests
+from raftkit.commands.grade.unwritten_parts import with_unwritten
+from raftkit.errors import Refusal
 from raftkit.model import SECOND, RunMode, Verdict
 from raftkit.report.reported_result import repeat_command
 from raftkit.runs.batch.record.run_folder import repeat_gotest
@@ -214,7 +215,7 @@ class Grader:
         enforced = [] if self._rubric.total_ns is None else overruns
         every = [tuple(self._runs(prepared, *each, enforced)) for each in zip(tests, counted, strict=True)]
         if not any(each.missing for each in counted):
-            every = _with_unwritten(list(zip(tests, every, strict=True)))
+            every = with_unwritten(list(zip(tests, every, strict=True)))
         points = [
             Fraction(0) if each.is_lost else test_points(test, runs)
             for test, each, runs in zip(tests, counted, every, strict=True)
@@ -225,6 +226,9 @@ class Grader:
         parts = part_grades(self._rubric, points)
         look = self._journal.find(prepared.submission.key, prepared.digest)
         found = look.found if look and look.refused and not prepared.refused else prepared.found
+        notes = prepared.notes
+        if look and look.refusal is Refusal.MISSING_MODULE:
+            notes += (NEEDS_PACKAGE,)
         return StudentGrade(
             points=sum_points([part.points for part in parts]),
             max_points=round_points(self._rubric.max_points),
@@ -234,7 +238,7 @@ class Grader:
             refused=own_paths(refused, prepared.folder),
             found=own_paths(found, prepared.folder),
             unreadable=prepared.unreadable,
-            notes=prepared.notes,
+            notes=notes,
             not_used=prepared.not_used,
             digest=prepared.digest,
             handed_in=prepared.handed_in,
@@ -307,10 +311,10 @@ class Grader:
         return f"env GOTOOLCHAIN={go} {repeat}" if go else repeat  # the student's Go may be another
 
     def _repeat_overrun(self, prepared: UnpackedSubmission, overrun: Overrun) -> str:
-        """Return the command for the tests that cross the total limit together; empty if one of them is hidden."""
+        """Return the command for the tests that cross the total limit together, without the hidden ones."""
         assert self._rubric.total_ns is not None
-        tests = [*overrun.in_time, overrun.late[0]]
-        if any(test.sees in (Visibility.POINTS, Visibility.NOTHING) for test in tests):
+        tests = [test for test in overrun.tests if not test.sees.hides_name]
+        if not tests:
             return ""
         names, seed = [command(test) for test in tests], overrun.summary.seed
         limits, mode = self._rubric.limits, replace(prepared.mode(self._mode), isolate=False)
@@ -320,16 +324,6 @@ class Grader:
             where = ["--impl", _package(prepared, lab), "--seed", str(seed)]
             return shlex.join(["raftkit", "gotest", *names, *where, *options, *total])
         return repeat_command(names, prepared.implementation, seed, [*run_options(limits, mode), *total])
-
-
-def _with_unwritten(results: Sequence[tuple[GradedTest, tuple[RunGrade, ...]]]) -> list[tuple[RunGrade, ...]]:
-    unwritten = unwritten_tests(results)
-    return [
-        tuple(msgspec.structs.replace(run, is_unwritten=run.is_vacuous) for run in runs)
-        if test in unwritten
-        else runs
-        for test, runs in results
-    ]
 
 
 def _package(prepared: UnpackedSubmission, lab: str) -> str:

@@ -67,6 +67,11 @@ def designs_for(test: GradedTest) -> dict[str, str]:
     return SERVICE_DESIGNS if test.test.has_clerks else RAFT_DESIGNS
 
 
+def own_tests(rubric: Rubric) -> list[GradedTest]:
+    """Return the tests of the teacher's own suites."""
+    return [test for test in rubric.suite_tests if not Path(test.test.suite).is_relative_to(suites_dir())]
+
+
 class SuiteTrials:
     """The trials of one grading, kept in its folder. Each version of a test is tried once, with the rubric's seeds.
 
@@ -80,11 +85,10 @@ class SuiteTrials:
         self._folder = folder
         self._mode = replace(rubric.usual_mode(), schedule=simulator)  # raftkit's own code needs no isolation
         self._limits = Limits(test_ns=rubric.limits.test_ns)  # the other limits may be meant for Go
-        own = [test for test in rubric.suite_tests if not Path(test.test.suite).is_relative_to(suites_dir())]
+        self._tests = own_tests(rubric)
         terms = run_conditions(self._limits, self._mode)
-        own_rubric = replace(rubric, tests=tuple(own))
+        own_rubric = replace(rubric, tests=tuple(self._tests))
         self._digests = with_one_version(lambda: resume_fingerprint(own_rubric, terms)).tests
-        self._tests = own
         self._trials: dict[str, Trial] = {}
         with suppress(OSError, msgspec.DecodeError, UnicodeDecodeError):
             self._trials = msgspec.json.decode((folder / TRIALS_FILE).read_bytes(), type=dict[str, Trial])

@@ -9,6 +9,7 @@ from raftkit.commands.grade.audit import claimable_seeds
 from raftkit.commands.grade.execution.worker import GradingTask, GradingWorker
 from raftkit.commands.grade.rubric import Rubric
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
+from raftkit.commands.grade.suite_trial import designs_for, own_tests
 from raftkit.contract import locate
 from raftkit.model import USUAL_MODE, RunMode
 from raftkit.runs.batch.plan.subjects import name_tests
@@ -52,6 +53,8 @@ def estimate_lines(
     whole = sum(cost * len(test.seeds) for cost, test in zip(costs, rubric.tests, strict=True))
     claimable = sum(cost * len(seeds) for cost, seeds in zip(costs, claimable_seeds(rubric), strict=True))
     seconds = len(runnable) * (whole * usual + course_runs * COURSE_COST * claim)
+    for test in own_tests(rubric):  # tried once for the whole class, without isolation
+        seconds += len(designs_for(test)) * len(test.seeds) * (test.test.cost + START_COST) * claim
     saved = sum(one.can_claim for one in runnable) * claimable * (usual - claim - share * usual)
     yield (
         f"estimated time for {pluralize(len(runnable), 'submission')} on this machine, {jobs} at a time, "

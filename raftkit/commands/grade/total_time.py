@@ -5,7 +5,7 @@ gain or lose it without a new run. The tests of a seed count together, in the ru
 ``raftkit gotest`` would count them together.
 
 Failed runs count, but not those that ended with an error of raftkit or the machine. The student's report has a
-command that crosses the limit again, unless it would have to name a hidden test.
+command that crosses the limit again, unless the time of hidden tests is needed for that.
 """
 
 from collections import defaultdict
@@ -27,12 +27,11 @@ class Overrun:
     """The tests that count together with one seed, and have crossed their limit.
 
     Attributes:
-        in_time: Those that have ended within the limit.
         late: The one in which the sum has crossed the limit, and those after it.
     """
 
     summary: OverTotalLimit
-    in_time: tuple[GradedTest, ...]
+    tests: tuple[GradedTest, ...]
     late: tuple[GradedTest, ...]
 
     def costs(self, test: GradedTest, run: RunGrade) -> bool:
@@ -44,11 +43,14 @@ class Overrun:
     def timed_out(self, run: RunGrade, repeat: str) -> RunGrade:
         """Return a run that is lost to the limit. Its text names no other test, because that may be hidden."""
         limit = f"{self.summary.limit_seconds:g} s"
+        observed = f"{self.summary.lab_seconds:.1f} s with seed {self.summary.seed}"
+        if any(test.sees.hides_name for test in self.tests):
+            observed += ", including hidden tests, which the repeat command leaves out"
         failure = Failure(
             kind=TOTAL_LIMIT,
             summary=f"the tests reached their total limit of {limit} before this test ended",
             expected=f"all tests with one seed together take at most {limit} of virtual time",
-            observed=f"{self.summary.lab_seconds:.1f} s with seed {self.summary.seed}",
+            observed=observed,
             advice="find the slowest tests: does it take too long to elect a leader, or to commit a command?",
         )
         return msgspec.structs.replace(
@@ -86,7 +88,7 @@ def _find_overrun(runs: list[tuple[GradedTest, Result]], limit: TotalLimit) -> O
                 lab_seconds=sum(each.lab_ns - each.slow_ns for _, each in runs) / SECOND,
                 limit_seconds=limit.limit_ns(result.part) / SECOND,
             )
-            return Overrun(summary, in_time=tests[:position], late=tests[position:])
+            return Overrun(summary, tests=tests, late=tests[position:])
     return None
 
 

@@ -8,6 +8,8 @@ from collections.abc import Sequence
 from functools import cache
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from raftkit.commands.grade.gradebook import RunGrade
 from raftkit.commands.grade.rubric import GradedTest
 from raftkit.model import Verdict
@@ -19,8 +21,8 @@ _OWN_WORK = ("restarted_with_state", "restarted_with_snapshot", "snapshot_taken"
 """The situations of ``must_happen`` that only the implementation can bring about."""
 
 
-def unwritten_tests(results: Sequence[tuple[GradedTest, Sequence[RunGrade]]]) -> list[GradedTest]:
-    """Return the tests that have missed such a situation, if none of raftkit's tests has passed with it either."""
+def with_unwritten(results: Sequence[tuple[GradedTest, tuple[RunGrade, ...]]]) -> list[tuple[RunGrade, ...]]:
+    """Return each test's runs; mark those that missed such a situation, if no test of raftkit passed with it either."""
     ours = [(test, runs) for test, runs in results if Path(test.test.suite).is_relative_to(suites_dir())]
     # A Raft may have snapshots although its service takes none, so each layer counts by itself.
     never = {(test.test.has_clerks, fact) for test, runs in ours for fact in _missed(runs)}
@@ -29,9 +31,11 @@ def unwritten_tests(results: Sequence[tuple[GradedTest, Sequence[RunGrade]]]) ->
             never -= {
                 (test.test.has_clerks, fact) for fact in _required(test.test.suite).get(test.test.id, ())
             }
-    return [
-        test for test, runs in results if any((test.test.has_clerks, fact) in never for fact in _missed(runs))
-    ]
+    marked = []
+    for test, runs in results:
+        is_unwritten = any((test.test.has_clerks, fact) in never for fact in _missed(runs))
+        marked.append(tuple(replace(run, is_unwritten=is_unwritten and run.is_vacuous) for run in runs))
+    return marked
 
 
 def _missed(runs: Sequence[RunGrade]) -> list[str]:

@@ -1,6 +1,7 @@
 """A run whose end may be the host's is made again, and counts only where the host is in good health."""
 
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -8,7 +9,7 @@ import pytest
 from raftkit.commands.grade.execution import worker as workers
 from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask, GradingWorker
 from raftkit.errors import ContractError, Refusal
-from raftkit.model import Failure, Result, Verdict
+from raftkit.model import Failure, Result, RunMode, Verdict
 from raftkit.runs.batch.plan import spec
 from raftkit.support.paths import impls_dir
 from raftkit.worlds import go
@@ -151,3 +152,11 @@ def test_a_student_is_told_to_submit_a_missing_go_module(
 ) -> None:
     error = ContractError("no", advice="as it was", refusal=refusal)
     assert refused(monkeypatch, file, error).refused.endswith(advice)
+
+
+def test_a_syntax_error_is_found_with_its_line(tmp_path):
+    """The class page shows only the first line of a refusal, and this."""
+    (tmp_path / "raft.py").write_text("x = 1\ndef f(:\n")
+    task = GradingTask(student="ada", implementation=str(tmp_path / "raft.py"), mode=RunMode())
+    with closing(GradingWorker()) as worker:
+        assert worker.make(task).found.endswith("raft.py:2: def f(:")

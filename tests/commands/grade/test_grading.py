@@ -182,10 +182,20 @@ def test_a_design_gets_another_seed_but_a_missing_feature_does_not(
     assert {seed for student, _, seed in pool.made if student == "alice"} == seeds
 
 
+def test_four_students_with_one_code_are_one_short_question(tmp_path: Path) -> None:
+    """Its two choices can be mixed, line by line."""
+    hand_in_texts(tmp_path, dict.fromkeys(("ann", "ben", "cyd", "dot"), "the same"))
+    (question,) = graded(tmp_path, FakePool()).to_decide
+    assert [len(choice.lines) for choice in question.choices] == [4, 4]
+
+
 def test_a_package_that_is_installed_later_needs_no_more_than_resume(folder: Path) -> None:
     """Whoever was refused for a missing package is looked at again; others are not."""
     hand_in_texts(folder, {"dora": "imports"})
-    assert "No module named" in graded(folder, FakePool()).students[-1].refused
+    book = graded(folder, FakePool())
+    assert "No module named" in book.students[-1].refused
+    advised = [question.who for question in book.to_decide if "install it for raftkit" in question.text]
+    assert advised == ["dora"]
     pool = FakePool()
     pool.outcome = lambda task: FakePool.outcome(pool, task) if task.test else GradingOutcome(task=task)  # type: ignore[method-assign]
     students = {grade.student: grade.points for grade in graded(folder, pool, resume=True).students}

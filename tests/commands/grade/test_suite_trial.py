@@ -64,6 +64,14 @@ def test_only_the_unfair_test_fails_a_design_and_its_command_shows_that(tmp_path
     assert done.returncode == 1, done.stdout + done.stderr
 
 
+def test_the_estimate_includes_the_trial(monkeypatch, capsys):
+    """Each run takes 3 s here: one of the student, and one of each design."""
+    monkeypatch.setattr("raftkit.commands.grade.time_estimate.seconds_per_cost", lambda _: (1.0, 1.0))
+    Path("rubric.yaml").write_text("seeds: 1\nparts: {own: {suite: mine.yaml, points: 10}}\n")
+    run(["grade", "submissions", "--rubric", "rubric.yaml", "-o", "out", "--trust", "--dry-run", "-j1"])
+    assert f" {3 * (1 + len(RAFT_DESIGNS))} s   by default" in capsys.readouterr().out
+
+
 def test_each_version_of_a_test_is_tried_and_asked_about_once():
     ends = {("complete", 1): "fails", ("sound/sends_without_waiting.py", 1): "fails"}
     (question,), tried = grade(pool := FakePool(ends, backwards=True))

@@ -105,6 +105,10 @@ def test_the_student_learns_no_hidden_name(tmp_path):
         text = (tmp_path / "out/students/bob" / name).read_text()
         assert "total limit of 600 s" in text
         assert "TestReElection" not in text
+        assert "raftkit test TestInitialElection2A TestManyElections2A " in text
+    page = (tmp_path / "out/index.html").read_text()
+    assert "over the total time limit: 903.0 s" in page
+    assert "no cause is known" not in page
 
 
 @pytest.mark.parametrize("value", ["0s", "soon", "[600s]"])

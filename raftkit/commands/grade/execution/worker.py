@@ -145,29 +145,26 @@ class GradingWorker:
     def _make(self, task: GradingTask) -> GradingOutcome:
         try:
             if task.test is None:
-                self._child.check(
-                    task.implementation,
-                    isolate=task.mode.isolate,
-                    replace_persister=task.mode.replace_persister,
-                )
+                self._check(task.implementation, task.mode)
                 return GradingOutcome(task=task)
             if task.implementation.endswith(".go"):
                 # Build it first if this machine has not: a run that seems slow is not examined.
-                self._child.check(
-                    task.implementation,
-                    isolate=task.mode.isolate,
-                    replace_persister=task.mode.replace_persister,
-                )
+                self._check(task.implementation, task.mode)
             if task.is_instrumented:
                 return GradingOutcome(task=task, result=self._run(task, task.test))
             return self._claimed(task, task.test) or self._judged(task, task.test)
         except ContractError as error:
             found = error.found.partition("\n")[0].strip()
+            if found and error.where.rpartition(":")[2].isdecimal():  # "raft.py:12", as for a syntax error
+                found = f"{error.where}: {found}"
             if error.refusal is Refusal.MISSING_MODULE and not task.implementation.endswith(".py"):
                 found = ""  # the message names the module
             return GradingOutcome(
                 task=task, refused=str(_for_student(error, task)), refusal=error.refusal, found=found
             )
+
+    def _check(self, spec: str, mode: RunMode) -> None:
+        self._child.check(spec, isolate=mode.isolate, replace_persister=mode.replace_persister)
 
     def _claimed(self, task: GradingTask, test: PlannedTest) -> GradingOutcome | None:
         """Only a pass can be claimed: every lost point, and its evidence, comes from a run in the usual way."""
@@ -210,15 +207,12 @@ class GradingWorker:
                 )
             spec = task.implementation if task.is_trial else spec_for(task.implementation, test)
             if test.has_clerks:  # the check of the submission has seen only its Raft
-                self._child.check(
-                    spec, isolate=task.mode.isolate, replace_persister=task.mode.replace_persister
-                )
+                self._check(spec, task.mode)
         except (MachineFault, OSError) as error:
             if (fault := fault_of(error)) is None:
                 raise
-            fault.__traceback__ = (
-                None  # it leads back to this frame, a cycle that would keep the failed build alive
-            )
+            # The traceback leads back to this frame, a cycle that would keep the failed build alive.
+            fault.__traceback__ = None
             return as_error(_not_judged(test, task.seed, MACHINE_FAULT, fault.message), fault)
         except ContractError as error:
             if error.refusal is Refusal.UNFINISHED or task.is_first_lab:

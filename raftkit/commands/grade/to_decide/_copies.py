@@ -1,6 +1,7 @@
 """Questions about code that comes with raftkit, or that others have submitted, too. Those who share code get one."""
 
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import permutations
 
 from raftkit.commands.grade.question import GradeQuestion, PasteChoice, Topic
 from raftkit.commands.grade.submissions.same_code import SKELETON, SameCode, some_names
@@ -8,8 +9,6 @@ from raftkit.commands.grade.submissions.submission import Person, Submission
 from raftkit.commands.grade.to_decide._code import POINTS_STAY
 from raftkit.commands.grade.to_decide._facts import LEAVE, ClassFacts, Questions, label, stamped_line
 from raftkit.support.text import sanitize_line
-
-LARGEST_GROUP = 5
 
 
 def copies(facts: ClassFacts) -> Questions:
@@ -67,9 +66,7 @@ def _linked(partners: Mapping[str, Sequence[str]]) -> Iterator[list[str]]:
 
 def _text(copy: SameCode, keys: Sequence[str], *, asks_all: bool) -> str:
     """Name the submitters only if they are not the very people whom the question names."""
-    if len(keys) == 1:
-        return f"submitted {copy.what.removesuffix(',')}"
-    if asks_all and {one.key for one in copy.submissions} >= set(keys):
+    if len(keys) == 1 or (asks_all and {one.key for one in copy.submissions} >= set(keys)):
         return f"submitted {copy.what.removesuffix(',')}"
     return f"{copy.what} was submitted by {some_names([one.student for one in copy.submissions if one.key in keys])}"
 
@@ -83,13 +80,14 @@ def _choices(
         lines = (stamped_line(facts.decisions.name_of(each), fields[each], stamps[each]) for each in stamps)
         return PasteChoice(meaning, tuple(lines))
 
-    yield no_points_for(list(stamps), "give 0 points")
-    if 1 < len(submissions) <= LARGEST_GROUP:
+    # Choices for each of many would fill a screen, and still lack most combinations.
+    hint = " (or take each student's line from the choice that fits)" if len(submissions) > 2 else ""
+    yield no_points_for(list(stamps), f"give 0 points{hint}")
+    if len(submissions) == 2:
         asked = [one for one in submissions if stamps.keys() & set(one.people)]
         for one in asked if len(asked) > 1 else ():
             yield no_points_for(one.people, f"only {sanitize_line(one.student)} copied")
-        for one in submissions:
-            others = [each.people[0] for each in submissions if each is not one]
+        for one, other in permutations(submissions):
             meaning = f"treat them as a group, and grade the work of {sanitize_line(one.student)}"
-            yield facts.grouping(one.people[0], others, meaning)
+            yield facts.grouping(one.people[0], other.people[:1], meaning)
     yield no_points_for([], LEAVE)

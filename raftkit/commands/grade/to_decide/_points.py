@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from raftkit.commands.grade.gradebook import StudentGrade, TestGrade, refusal_line
+from raftkit.commands.grade.gradebook import NEEDS_PACKAGE, StudentGrade, TestGrade, refusal_line
 from raftkit.commands.grade.output._tables import number
 from raftkit.commands.grade.people.decision_lines import yaml_text
 from raftkit.commands.grade.question import Topic
@@ -35,6 +35,8 @@ def no_grade(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
         yield from facts.ask(Topic.NO_GRADE, people, text, otherwise=LEFT_OUT, offers=[BY_HAND])
     elif text := grade.why_refused if grade else refusal_line(one.refused, one.found):
         details = [*(f"left out: {name}" for name in one.left_out), grade.not_used_note if grade else ""]
+        if NEEDS_PACKAGE in (grade or one).notes:
+            text += f"; if you allow that package, install it for raftkit, then {facts.retry('rerun with --resume')}"
         if not one.submission.attempts and facts.strangers:
             details.append(
                 "first check whether a submission under 'Not in the roster' belongs to this student"

@@ -41,7 +41,7 @@ class Bin:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LostPoints:
-    """Why a student has lost points.
+    """Why a student has lost points, apart from the total limit.
 
     Attributes:
         causes: Those that examined runs have shown.
@@ -96,7 +96,6 @@ def class_page(book: Gradebook) -> bytes:
         questions=under_headings(book.to_decide),
         by_key={student.key: student for student in book.students},
         maybe_late={key for each in book.to_decide if each.topic is Topic.LATE for key in each.students},
-        slow=[student for student in book.students if student.over_total_limit and book.enforces_total_limit],
         not_isolated=[student for student in book.students if student.ran_without_isolation],
         claims=sum(run.is_claim for run in runs),
         has_refused=any(student.refused for student in book.students),
@@ -116,7 +115,7 @@ def class_page(book: Gradebook) -> bytes:
 
 
 def _lost_points(student: StudentGrade) -> LostPoints:
-    cases = list(failing([student]))
+    cases = [case for case in failing([student]) if not case.run.is_over_total_limit]
     explained = {case.test.name for case in cases if known_cause(case)}
     others = [case for case in cases if case.test.name not in explained]
     return LostPoints(
