@@ -142,7 +142,7 @@ def test_they_name_nothing_hidden_and_nobody_else(tmp_path, monkeypatch, seed):
     monkeypatch.setattr(session, "open_pool", lambda *_: RandomPool())
     course = RandomCourse(Random(seed))
     sees, group = course.write_rubric(), course.write_class()
-    assert run("grade download.zip --rubric rubric.yaml -o out --trust".split()) in (0, 3)
+    assert run(["grade", "download.zip", "--rubric", "rubric.yaml", "-o", "out", "--trust"]) in (0, 3)
 
     students = read_gradebook(Path("out")).students
     assert len(students) == len(STUDENTS)
