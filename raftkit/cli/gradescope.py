@@ -61,13 +61,13 @@ def autograder(
         typer.Option(
             metavar="FILE",
             parser=_results_file,
-            help="Where to write the results for Gradescope. Updated after each run.",
+            help="Where to write the results for Gradescope. If grading fails, there are none.",
         ),
     ],
     deadline: Annotated[str, typer.Option(metavar="TIME", help="Stop after this much real time.")] = "540s",
     trust: Annotated[bool, typer.Option("--trust", help="Do not isolate the submission.")] = False,
 ) -> None:
-    """Grade one submission for Gradescope; it ends well as long as results could be written."""
+    """Grade one submission for Gradescope; if raftkit or the machine fails, write no results."""
     from raftkit.commands.grade.gradescope_autograder import fitted, grade_one
     from raftkit.commands.grade.grading import TRUSTED
     from raftkit.commands.grade.output.summary import student_line

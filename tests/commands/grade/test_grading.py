@@ -182,6 +182,15 @@ def test_a_design_gets_another_seed_but_a_missing_feature_does_not(
     assert {seed for student, _, seed in pool.made if student == "alice"} == seeds
 
 
+def test_a_run_that_is_not_applicable_gives_its_reason_and_leaves_the_evidence_to_a_failure(
+    folder: Path,
+) -> None:
+    ends = {("alice", seed): "avoids it" for seed in (1, 5, 6, 7, 8)} | {("alice", 2): "fails"}
+    book = graded(folder, FakePool(ends))
+    assert book.students[0].tests[0].first_failure.failure.kind == "NoLeader"
+    assert "what NotApplicable says" in book.to_decide[0].details[0]
+
+
 def test_four_students_with_one_code_are_one_short_question(tmp_path: Path) -> None:
     """Its two choices can be mixed, line by line."""
     hand_in_texts(tmp_path, dict.fromkeys(("ann", "ben", "cyd", "dot"), "the same"))

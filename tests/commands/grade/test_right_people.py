@@ -94,6 +94,7 @@ def test_a_number_with_another_name_gives_no_grade_until_it_is_decided(
     assert "\n# Red: {group: [21]}\n" in (course.out / "decisions.yaml").read_text()
     assert course.cells("import.csv", "Grade") == course.cells("moodle.csv", "Grade") == []
     assert not (course.out / "feedback.zip").exists()
+    assert not [file for file in course.out.glob("students/Red*/*") if "Ann Idle" in file.read_text()]
     course.grade(files, roster, "Red-7: {group: [Bo Red]}\n")
     for file in ("import.csv", "moodle.csv"):
         assert course.cells(file, "Identifier", "Grade") == [("Participant 21", "10")]

@@ -17,7 +17,6 @@ from raftkit.errors import Refusal
 from raftkit.model import (
     CHECKS,
     MACHINE_FAULT,
-    MISSING_PARTS,
     SECOND,
     SIMULATOR_VERSION,
     NotJudged,
@@ -342,8 +341,8 @@ def _without_isolation(terms: RunConditions) -> RunConditions:
 
 
 def _signature(result: Result, implementation: str) -> FailureSignature | None:
-    """A missing part is no failure in other commands, but here it is the reason why a run earns no points."""
-    if result.failure is not None and result.failure.kind in MISSING_PARTS:
+    """A run that is not applicable is no failure in other commands, but here the staff needs to know its reason."""
+    if result.failure is not None and result.verdict is Verdict.NOT_APPLICABLE:
         return FailureSignature.of(result.failure)
     return failure_signature(result, implementation)
 
