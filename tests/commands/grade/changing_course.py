@@ -54,6 +54,7 @@ class Course:
     maximum: int = 20
     tests: tuple = TESTS
     seeds: str = "[1, 2]"
+    points_for: str = "rate"
     sees: str = "all"
     cpu: str = "90s"
     pause: str = "1s"
@@ -69,7 +70,7 @@ class Course:
         tests = (f"  {name}: {{servers: 3, steps: [{{sleep: {pause}}}]}}\n" for name, pause in pauses.items())
         Path("own.yaml").write_text("part: own\ntests:\n" + "".join(tests))
         Path("rubric.yaml").write_text(
-            f"title: Lab\nseeds: {self.seeds}\nlate: 10%\napart: false\nlimits: {{cpu: {self.cpu}}}\n"
+            f"title: Lab\nseeds: {self.seeds}\npoints_for: {self.points_for}\nlate: 10%\napart: false\nlimits: {{cpu: {self.cpu}}}\n"
             f"parts:\n  own: {{suite: own.yaml, points: 20, students_see: {self.sees}, "
             f"tests: [{', '.join(self.tests)}]}}\n"
         )

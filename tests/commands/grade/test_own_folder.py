@@ -35,10 +35,10 @@ LOOKS_AROUND = """for _, pattern := range []string{"answer.txt", "*.go", "testda
 EMBEDS = 'package raft\n\nimport _ "embed"\n\n//go:embed answer.txt\nvar answer string\n'
 
 
-def points(folder, *options):
+def points(folder, *options, code=0):
     arguments = "grade", "class", "--rubric", "rubric.yaml", "-o", "grades", "-j", "1", *options
     done = run_raftkit(*arguments, cwd=folder, timeout=900)
-    assert done.returncode == 0, done.stdout + done.stderr
+    assert done.returncode == code, done.stdout + done.stderr
     return [each["points"] for each in json.loads((folder / "grades/grades.json").read_text())["students"]]
 
 
@@ -53,7 +53,7 @@ def test_each_run_of_the_courses_tests_has_the_students_files_and_no_others(tmp_
     make_course(tmp_path, labs, "tests_from: handout\nseeds: 2\nparts: {2A: 1, 2B: 10}\n")
     secrets = {"raft/more_test.go": EMBEDS, "raft/answer.txt": "42", "raft/testdata/given": ""}
     write(tmp_path / "handout/src", secrets | {"go.mod": COURSE["go.mod"].replace("1.15", "1.16")})
-    assert points(tmp_path) == [11, 1]
+    assert points(tmp_path, code=3) == [11, 1]  # both may read the tests' data, so raftkit asks
     done = run_raftkit("gotest", "2B", "-n", "2", "-j", "1", cwd=tmp_path / "class/honest", timeout=300)
     assert done.returncode == 0, done.stdout + done.stderr
     assert not list(tmp_path.rglob("raft.log"))

@@ -37,7 +37,8 @@ def change(course, random):
         case "rubric":
             settings = {
                 "tests": (TESTS, TESTS[:1]),
-                "seeds": ("[1, 2]", "[2, 3]", "[3, 1]", "[3]"),
+                "seeds": ("[1, 2]", "[2, 3]", "[3, 1]", "[3]", "5", "5"),
+                "points_for": ("rate", "all"),
                 "sees": ("all", "all", "verdict", "points", "nothing"),
                 "cpu": ("90s", "5s"),
             }

@@ -101,7 +101,7 @@ class RandomCourse:
         if random.random() < 0.3:
             group = {"21", "22"}
             lines = ["21: {group: [22]}", *(line for line in lines if not line.startswith("22"))]
-        Path("decisions.yaml").write_text("\n".join(lines))
+        Path("decisions.yaml").write_text("\n".join([*lines, "whole class: {checked: import}"]))
         return group
 
 

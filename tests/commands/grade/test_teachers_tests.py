@@ -98,7 +98,8 @@ def test_each_kind_of_test_counts_and_no_submission_chooses_which_run(tmp_path):
     write(tmp_path / "handout/src", TEACHERS)
     make_course(tmp_path, {"right": raft("return 42")} | CHEATS, PART)
     done = grade(tmp_path)
-    assert done.returncode == 0, done.stdout + done.stderr
+    assert done.returncode == 3, done.stdout + done.stderr
+    assert done.stdout.endswith("leave out arguments; data; early; flags\n")
     students = json.loads((tmp_path / "grades/grades.json").read_text())["students"]
     assert {each["key"]: each["points"] for each in students} == {"right": 5} | dict.fromkeys(CHEATS, 0)
     assert {test["runs"][0]["failure"]["kind"] for each in students[:-1] for test in each["tests"]} == {

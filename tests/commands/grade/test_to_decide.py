@@ -164,7 +164,7 @@ def test_the_offered_choices_empty_the_list(pool, capsys, system, first, second)
         "12: {checked: checks}",
     )
     DECISIONS.write_text(DECISIONS.read_text() + "6: {group: [5]}\n")  # also pasted, from the class page
-    assert grade("--resume") == 0
+    assert grade("--resume") == 3  # the scale is still open
     assert table_row("Counter")[1] == "decide"  # days late
     take(*second, "scale_to:", "9: {late: 1}")
     assert grade("--resume") == 0

@@ -42,11 +42,12 @@ def counted_runs(
     found = {seed: find(seed) for seed in test.seeds}
     known = [line for line in found.values() if line is not None]
     missing = [seed for seed, line in found.items() if line is None]
-    first = test.deciding_seeds if missing else ()
+    first = test.deciding_seeds
     deciding = [line for line in known if line.seed in first]
     if first and _break_one_rule(deciding):
         if len(deciding) == len(first):
-            return CountedRuns(known, is_lost=True)
+            # Further runs may be known by chance: another worker had begun them, or an earlier rubric needed them.
+            return CountedRuns(deciding, is_lost=True)
         return CountedRuns(known, missing, waiting=test.seeds[len(first) :])
     vacuous = [line.seed for line in known if _is_vacuous(line)]
     if missing or not vacuous:

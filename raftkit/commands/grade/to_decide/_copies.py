@@ -48,7 +48,7 @@ def copies(facts: ClassFacts) -> Questions:
 
 def _is_handout(facts: ClassFacts, copy: SameCode) -> bool:
     """A handout that earns points is the staff's solution, and then its copies matter."""
-    keys = [each.key for each in copy.submissions]
+    keys = [each.people[0].key for each in copy.submissions]
     has_points = any(test.points for key in keys if key in facts.grades for test in facts.grades[key].tests)
     return copy.what == SKELETON or (copy.is_handout and not has_points)
 

@@ -42,8 +42,9 @@ def with_effects(facts: ClassFacts, question: GradeQuestion) -> GradeQuestion:
 
 def effect_of_rubric(facts: ClassFacts, rubric: Rubric, submissions: Sequence[Submission]) -> str:
     """Say what another rubric does to the authors of these submissions."""
-    graded = (one for one in submissions if one.key in facts.grades)
-    after = {key: points for one in graded for key, points in _points(facts, one, facts.decisions, rubric)}
+    after = {
+        key: points for one in submissions for key, points in _points(facts, one, facts.decisions, rubric)
+    }
     return _changes(facts, after, is_named=True) if after else ""
 
 
