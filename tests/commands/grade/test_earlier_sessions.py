@@ -119,3 +119,22 @@ def test_absent_students_are_not_counted_as_submissions(regrade, capsys, monkeyp
     output = capsys.readouterr().out
     assert "1 submission, one folder or file for each student; 2 students submitted nothing" in output
     assert "3 submissions" not in output
+
+
+def test_a_discarded_folder_passes_neither_its_lines_nor_its_name_on(regrade):
+    course = Course(
+        "none", code={"11": "good", "12": "flaky"}, names={"12": "stray"}, roster={"11": "Ann One"}
+    )
+    regrade(course, "11: {group: [stray]}", "stray: {points: 0}")
+    assert [(row["student"], row["points"]) for row in rows()] == [("Ann One", "20")]
+    assert "stray" not in (OUT / "students/Ann-One_11/report.html").read_text()
+
+
+@pytest.mark.parametrize(("line", "points"), [("", ["20", ""]), ("s11_lab2: {group: [12]}", ["", "20"])])
+def test_a_decision_overrules_the_row_that_a_files_name_suggests(regrade, line, points):
+    roster = {"11": "Ann One", "12": "Bo Two"}
+    regrade(Course("none", code={"11": "good"}, names={"11": "s11_lab2"}, roster=roster), line)
+    assert [row["points"] for row in rows()] == points
+    assert [each.notes for each in read_gradebook(OUT).students if each.points] == [
+        ("submitted as s11_lab2",)
+    ]

@@ -125,3 +125,15 @@ def test_matching_takes_linear_time(tmp_path, system):
 
     small, large = seconds(500), seconds(5000)
     assert large < 25 * small
+
+
+@pytest.mark.parametrize(
+    ("text", "names"),
+    [
+        ("Name,ID,Email\nИван,0,i@example.org\nОльга,0,o@example.org\n", ["Иван", "Ольга"]),
+        ("Name,ID,Login\nAnn One,1001,ann\n", ["ann", "ann-one_1001"]),
+    ],
+)
+def test_no_two_people_have_one_report(tmp_path, text, names):
+    people = [one.people[0] for one in roster_of(tmp_path, text).complete(folders(*names))]
+    assert len({(person.report_name or person.key).casefold() for person in people}) == len(people) == 2

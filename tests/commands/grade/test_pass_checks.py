@@ -3,6 +3,7 @@
 import json
 import shutil
 from contextlib import ExitStack, closing
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -17,6 +18,8 @@ from raftkit.commands.grade.output import write_class, write_student
 from raftkit.commands.grade.output.question_lines import brief_lines
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.delivery import read_delivery
+from raftkit.commands.grade.submissions.submission import Person
+from raftkit.commands.grade.upload import uploaded_grades
 from raftkit.support.paths import impls_dir
 
 pytestmark = pytest.mark.slow
@@ -140,3 +143,22 @@ def test_servers_that_share_their_commands_in_memory_are_seen_in_a_run(tmp_path)
     (suspicion,) = shares.suspicions
     assert (shares.points, "had not received that command" in suspicion.what) == (2, True)
     assert (suspicion.file, "ApplyMsg{CommandValid: true" in suspicion.code) == ("raft/raft.go", True)
+
+
+def test_a_submission_is_not_uploaded_before_its_messages_are_checked(tmp_path):
+    make_course(tmp_path, {"one": raft()})
+    assert uploaded_grades(ran(tmp_path, CheckingPool()).gradebook()) == []
+    assert len(uploaded_grades(graded(tmp_path, CheckingPool()))) == 1
+
+
+def test_a_claimed_submission_is_checked_in_its_own_evidence(tmp_path):
+    make_course(tmp_path, {"one": raft()})
+    (one,) = read_delivery(tmp_path / "class", ExitStack()).submissions
+    claimed = replace(one, people=(Person(name="Ann", key="ann"),), submitted_by="one")
+    grading = Grading(
+        load_rubric(tmp_path / "rubric.yaml"), [claimed], tmp_path / "grades", isolation="trusted"
+    )
+    grading.open(resume=False)
+    grading.run(CheckingPool(), lambda _: None)
+    grading.check_messages(CheckingPool(found=FOUND), lambda _: None)
+    assert [len(each.suspicions) for each in grading.gradebook().students] == [1]

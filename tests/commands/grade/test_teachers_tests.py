@@ -141,7 +141,7 @@ def test_a_preview_names_each_lab_that_does_not_build_and_a_grading_the_whole_mo
     make_course(tmp_path, labs, RUBRIC.replace("}", ", 3A: 100}"))
     lines = [" ".join(line.split()) for line in grade(tmp_path, "--dry-run").stdout.splitlines()]
     assert lines[1:5] == [
-        "module src/raft/raft.go",
+        "module src/raft/raft.go (it needs a package that this machine lacks)",
         f"raft/ needs {module}, which raftkit does not find on this machine",
         "no-service src/raft/raft.go",
         "kvraft/ does not compile: kvraft/test_test.go:5:32: undefined: Get",

@@ -257,6 +257,15 @@ def test_a_later_stream_that_is_cut_off_is_damage(tmp_path: Path, kind: str) -> 
         unpack(source, tmp_path / "out")
 
 
+@pytest.mark.parametrize("zeros", [4, 1 << 21])
+def test_zeros_may_stand_between_streams_of_xz(tmp_path: Path, zeros: int) -> None:
+    plain = tarred(tmp_path / "plain.tar", member("a.py", size=10), member("raft.py", size=10)).read_bytes()
+    source = tmp_path / "lab.tar.xz"
+    source.write_bytes(lzma.compress(plain[:1024]) + bytes(zeros) + lzma.compress(plain[1024:]))
+    unpack(source, tmp_path / "out")
+    assert (tmp_path / "out/raft.py").exists()
+
+
 def test_each_stream_of_xz_has_the_limit_on_memory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(archives, "LZMA_MEMORY_BYTES", 1 << 20)
     plain = tarred(tmp_path / "plain.tar", member("raft.py", size=10)).read_bytes()

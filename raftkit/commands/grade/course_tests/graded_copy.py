@@ -44,6 +44,7 @@ class GradedCopy:
     """A module on disk.
 
     Attributes:
+        key: That of its submission.
         raft: The submission's Raft in it, for raftkit's tests; None if these must run it as it was handed in.
         notes: What was replaced or left out, for the student's report.
         not_used: The files among those that are no tests. If a lab does not compile, it may need one of them.
@@ -51,6 +52,7 @@ class GradedCopy:
         apply_line: The line in which it makes the ``ApplyMsg`` for a command, if it has only one.
     """
 
+    key: str
     root: Path
     digest: str
     raft: Path | None
@@ -108,6 +110,7 @@ def lay_out(
     # A lab that embeds files would lose them here, and so fail tests that it can pass in its own folder.
     fits_handout = is_go and not own.embedding and _takes_handouts_persister(raft, own)
     return GradedCopy(
+        key=prepared.submission.key,
         root=target,
         digest=digest_of(files),
         raft=raft if fits_handout else None,

@@ -41,9 +41,9 @@ class PassChecks:
         Raises:
             OSError: It cannot be written.
         """
-        self._made[grade.key] = saved = _SavedCheck(self._basis(copy, grade), check)
+        self._made[copy.key] = saved = _SavedCheck(self._basis(copy, grade), check)
         if not check.obstacle:
-            AtomicFile(self._file(grade)).write_value(msgspec.to_builtins(saved))
+            AtomicFile(self._file(copy)).write_value(msgspec.to_builtins(saved))
 
     def added_to(self, copy: GradedCopy, grades: tuple[StudentGrade, ...]) -> tuple[StudentGrade, ...]:
         """Return the grades of a submission's authors with what the checks have found."""
@@ -65,15 +65,15 @@ class PassChecks:
 
     def _known(self, copy: GradedCopy, grade: StudentGrade) -> MessageCheck | None:
         try:
-            saved = self._made.get(grade.key) or msgspec.json.decode(
-                self._file(grade).read_bytes(), type=_SavedCheck
+            saved = self._made.get(copy.key) or msgspec.json.decode(
+                self._file(copy).read_bytes(), type=_SavedCheck
             )
         except (OSError, msgspec.DecodeError):
             return None
         return saved.check if saved.basis == self._basis(copy, grade) else None
 
-    def _file(self, grade: StudentGrade) -> Path:
-        return evidence_folder(self._folder, grade.key) / MESSAGE_CHECK_FILE
+    def _file(self, copy: GradedCopy) -> Path:
+        return evidence_folder(self._folder, copy.key) / MESSAGE_CHECK_FILE
 
 
 def _seen_in_run(check: MessageCheck, copy: GradedCopy) -> Suspicion:

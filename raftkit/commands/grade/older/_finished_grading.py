@@ -19,6 +19,7 @@ from raftkit.commands.grade.older._stored_results import (
     StoredGrader,
     StoredResults,
 )
+from raftkit.commands.grade.people.decision_record import record_keys
 from raftkit.commands.grade.people.decisions import Decisions
 from raftkit.commands.grade.people.roster import Roster
 from raftkit.commands.grade.rubric import Rubric
@@ -167,10 +168,15 @@ class FinishedGrading:
         """Yield each grade of this book whose points differ from the stored ones, with those."""
         stored: dict[str, float | None] = {}
         for grader in reversed(self._graders):
-            stored |= {grade.key: grade.points for grade in grader.results.book.students}
+            students = grader.results.book.students
+            stored |= {key: grade.points for grade in students for key in record_keys(grade)}
         for grade in book.students:
-            if stored.get(grade.key, grade.points) != grade.points:
-                yield grade, stored[grade.key]
+            # The key comes last: it is that of a submission, which may have counted for nobody.
+            points = next(
+                (stored[key] for key in reversed(record_keys(grade)) if key in stored), grade.points
+            )
+            if points != grade.points:
+                yield grade, points
 
     def join_into(self, folder: Path) -> None:
         """Copy the journals and the evidence of the other gradings, so that this folder has the whole class.

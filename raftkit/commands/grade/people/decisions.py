@@ -159,11 +159,11 @@ class Decisions:
     def _without_stand_ins(self, one: Submission) -> Submission:
         if not (stand_ins := self._stand_ins(one)):
             return one
+        students, author = tuple(person for person in one.people if person not in stand_ins), one.people[0]
+        if author not in stand_ins:
+            return replace(one, people=students)
         return replace(
-            one,
-            people=tuple(person for person in one.people if person not in stand_ins),
-            submitted_by=one.key,
-            notes=(*one.notes, f"submitted as {', '.join(person.name for person in stand_ins)}"),
+            one, people=students, submitted_by=one.key, notes=(*one.notes, f"submitted as {author.name}")
         )
 
     def _assign_lines(self, submissions: Sequence[Submission]) -> None:
@@ -175,7 +175,8 @@ class Decisions:
             one = submission_of(work, self._index, line.who)
             # The name before `group` stands for the group. But the list offers a stamped line for each member.
             is_for_group = bool(line.group) or (not line.about and heads.issuperset(people))
-            is_for_stand_in = set(people) <= set(self._stand_ins(one))
+            # Only a stand-in whose work is graded passes its lines on. Another may be a duplicate with 0 points.
+            is_for_stand_in = people == [one.people[0]] and people[0] in self._stand_ins(one)
             for person in one.people if is_for_group or is_for_stand_in else people:
                 self._lines_of[person.key].append(line)
 
@@ -366,6 +367,11 @@ class Decisions:
         grade = decided_grade(grade, decision, rule, submission.attempt_of(grade.key))
         mark = roster.mark_of(grade.key) if roster else ""
         return msgspec.structs.replace(grade, kept_mark=kept_mark(mark, decision))
+
+
+def claimed_names(paths: Iterable[Path]) -> set[str]:
+    """Return the names before ``group``, as :func:`folded` makes them. The staff has said whose work theirs is."""
+    return {folded(line.who.text) for path in paths for line in read_decisions(path)[0] if line.group}
 
 
 def read_decisions(path: Path) -> tuple[list[Decision], list[str]]:

@@ -5,7 +5,7 @@ import io
 import re
 import unicodedata
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
@@ -180,12 +180,15 @@ class Roster:
 
     # --- the members of the class ---
 
-    def complete(self, submissions: Sequence[Submission], system: str = "") -> list[Submission]:
+    def complete(
+        self, submissions: Sequence[Submission], system: str = "", claimed: Collection[str] = ()
+    ) -> list[Submission]:
         """Return the class: submissions with the roster's names, and people who submitted nothing.
 
         Args:
             submissions: Those of the download.
             system: The course system that made the download.
+            claimed: Names of files for which the staff has named the author, so that none is inferred.
         """
         is_own = {"Moodle": self.is_worksheet, "Canvas": self._is_canvas}.get(system, False)
         self._rows = {row: self._row(row, is_worksheet=is_own and system == "Moodle") for row in self._people}
@@ -195,6 +198,16 @@ class Roster:
         grouped = {row for rows in members.values() for row in rows}
         people = [person for one in submissions if one.key not in members for person in one.people]
         doubts = self._identify(people, grouped, system, is_own=is_own)
+        if not system:  # the students have named the files
+            unclaimed = [person for person in people if person.names.isdisjoint(claimed)]
+            inferred = rows_in_file_names(unclaimed, self._rows, self._row_of)
+            self._row_of |= inferred
+            submissions = [
+                replace(one, notes=(*one.notes, f"submitted as {one.student}"))
+                if one.key in inferred
+                else one
+                for one in submissions
+            ]
         # moodle.csv and canvas.csv address people by number, so they must not get the numbers of another register.
         self._has_own_numbers = (
             is_own
@@ -214,7 +227,7 @@ class Roster:
         taken = set(self._row_of.values())
         absent = [row for row in self._people if row not in taken and self._any_name(row)]
         named += [Submission(people=(self._person(row),)) for row in absent]
-        return sorted(named, key=lambda one: one.student.casefold())
+        return sorted(_with_own_report_names(named), key=lambda one: one.student.casefold())
 
     @property
     def numbers(self) -> set[str]:
@@ -299,8 +312,6 @@ class Roster:
         """
         free = {place: row for place, row in self._rows.items() if place not in taken}
         self._row_of = find_rows(people, free, are_repositories=self.is_github)
-        if not system:  # the students have named the files
-            self._row_of |= rows_in_file_names(people, self._rows, self._row_of)
         numbered, doubts = rows_by_number(people, self._rows), {}
         matched = set(self._row_of.values())
         for person in people:
@@ -365,23 +376,16 @@ class Roster:
     def _named(self, person: Person, place: int) -> Person:
         row = self._rows[place]
         number = row.number or person.number  # GitHub's roster may have one, and the gradebook none
-        name, identifier = self._any_name(place), number or row.login or row.email
-        if not identifier and self._rows_with_name[name] > 1:
-            identifier = f"row-{place + 1}"
         return replace(
             person,
             name=row.name or person.name,
             number=number,
-            report_name=report_name_for(name, identifier),
+            report_name=report_name_for(self._any_name(place), number or row.login or row.email),
             id=person.id or (row.number if self._has_own_numbers else ""),
             login=person.login or row.login,
             email=person.email or row.email,
             aliases=(*person.aliases, row.number, person.name),
         )
-
-    @cached_property
-    def _rows_with_name(self) -> Counter[str]:
-        return Counter(map(self._any_name, self._people))
 
     def _name(self, row: int) -> str:
         whole = self._cell(row, self._columns["name"])
@@ -533,6 +537,22 @@ class Roster:
         cells = [cell for row in self._people for cell in self._table.rows[row]]
         amounts = "".join(cell for cell in cells if re.fullmatch(_AMOUNT, cell))
         return "," in amounts and "." not in amounts
+
+
+def _with_own_report_names(submissions: Sequence[Submission]) -> list[Submission]:
+    """Add the key to a report's name that two people would share, such as namesakes without a number."""
+    people = (person for one in submissions for person in one.people)
+    counts = Counter((person.report_name or person.key).casefold() for person in people)
+
+    def own(person: Person) -> Person:
+        is_shared = counts[person.report_name.casefold()] > 1
+        return (
+            replace(person, report_name=key_for(f"{person.report_name} {person.key}"))
+            if is_shared
+            else person
+        )
+
+    return [replace(one, people=tuple(map(own, one.people))) for one in submissions]
 
 
 def amount_in(cell: str) -> float | None:

@@ -275,4 +275,7 @@ def _xz_chunks(packed: IO[bytes]) -> Iterator[bytes]:
             if stream.needs_input and not data:
                 raise EOFError("it ends too early")
             yield stream.decompress(data, CHUNK_BYTES)
-        packed.seek(-len(stream.unused_data), os.SEEK_CUR)
+        rest = stream.unused_data.lstrip(b"\0")  # zeros may stand between two streams
+        while not rest and (data := packed.read(CHUNK_BYTES)):
+            rest = data.lstrip(b"\0")
+        packed.seek(-len(rest), os.SEEK_CUR)

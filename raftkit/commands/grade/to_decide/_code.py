@@ -1,8 +1,9 @@
 """Questions about points that may not be earned: cheats, and checks that could not look."""
 
+from raftkit.commands.grade.course_tests.pass_checks import NOT_YET
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
-from raftkit.commands.grade.to_decide._facts import LEFT_OUT, ClassFacts, Questions
+from raftkit.commands.grade.to_decide._facts import ClassFacts, Questions
 
 POINTS_STAY = "no points are deducted"
 NO_POINTS = ("points: 0", "give 0 points")
@@ -17,7 +18,7 @@ def suspicions(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
             facts.undecided(one),
             "this code could be used to cheat on the course's tests; read it, since it may be harmless",
             *(f"{each}: {each.code}" if each.code else str(each) for each in found),
-            otherwise=LEFT_OUT,
+            blocks_upload=True,
             offers=[NO_POINTS],
             leave="it is harmless",
         )
@@ -45,7 +46,11 @@ def skipped_checks(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
         )
     if grade and grade.messages_not_checked and facts.is_complete:
         advice = facts.retry("--resume tries again")
-        texts.append(f"the submission's messages were not checked ({advice}): {grade.messages_not_checked}")
+        text = f"the submission's messages were not checked ({advice}): {grade.messages_not_checked}"
+        if grade.messages_not_checked == NOT_YET:  # an interruption must not let a cheat through
+            yield from facts.ask(Topic.CHECKS, facts.undecided(one), text, blocks_upload=True, about=NOT_YET)
+        else:
+            texts.append(text)
     if texts:
         otherwise = "the passes count, although they may hide a bug or cheating"
         yield from facts.ask(Topic.CHECKS, facts.undecided(one), *texts, otherwise=otherwise)

@@ -20,7 +20,7 @@ from raftkit.support.text import sanitize_line
 MOST_CHOICES = 5
 LEAVE = "no change"
 LEFT_OUT = "the upload files leave out these grades"
-"""What happens without a decision if an upload could do harm. Such a question blocks the upload."""
+"""What happens without a decision if a question blocks the upload."""
 Questions = Iterator[GradeQuestion]
 Offer = tuple[str, str] | PasteChoice
 """The fields of a decision, such as ``late: 0``, with their meaning; or a finished choice."""
@@ -125,7 +125,8 @@ class ClassFacts:
         people: Sequence[Person],
         text: str,
         *details: str,
-        otherwise: str,
+        otherwise: str = LEFT_OUT,
+        blocks_upload: bool = False,
         offers: Sequence[Offer] = (),
         about: str = "",
         leave: str = LEAVE,
@@ -147,7 +148,7 @@ class ClassFacts:
                 text=sanitize_line(text),
                 details=tuple(sanitize_line(each) for each in details if each),
                 if_undecided=otherwise,
-                blocks_upload=otherwise == LEFT_OUT,
+                blocks_upload=blocks_upload,
                 choices=_choices(
                     topic, list(dict.fromkeys(map(self.decisions.name_of, people))), offers, stamp, leave
                 ),
@@ -158,7 +159,8 @@ class ClassFacts:
         topic: Topic,
         text: str,
         *details: str,
-        otherwise: str,
+        otherwise: str = LEFT_OUT,
+        blocks_upload: bool = False,
         offers: Sequence[Offer] = (),
         about: str = "",
         leave: str = LEAVE,
@@ -171,7 +173,7 @@ class ClassFacts:
                 text=sanitize_line(text),
                 details=tuple(sanitize_line(each) for each in details if each),
                 if_undecided=otherwise,
-                blocks_upload=otherwise == LEFT_OUT,
+                blocks_upload=blocks_upload,
                 choices=choices,
             )
 

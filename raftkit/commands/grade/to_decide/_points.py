@@ -14,7 +14,7 @@ from raftkit.model import SECOND, Limits
 from raftkit.support.option_values import size_text
 from raftkit.support.text import pluralize
 
-LEFT_OUT = "the import files leave the student out"
+NOT_IMPORTED = "the import files leave the student out"
 BY_HAND = ("points: 0", "set the points by hand (you can edit the number)")
 _AGAIN = "--resume --again repeats the runs that have no verdict"
 
@@ -25,14 +25,14 @@ def no_grade(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
     people = [person for person in facts.undecided(one) if not facts.kept_mark(person)]
     if all(person.doubt for person in one.submission.people):
         return  # the question about the roster says it
-    otherwise = LEFT_OUT
+    otherwise = NOT_IMPORTED
     if grade and grade.refused and grade.points == 0 and not grade.decision:
         otherwise = "the submission gets 0 points, as it did in the older raftkit with which grading began"
     elif grade:
         people = [person for person in people if facts.grades[person.key].points is None]
     if one.unreadable:
         text = f"{one.unreadable}; fix this problem, then {facts.retry('rerun with --resume')}"
-        yield from facts.ask(Topic.NO_GRADE, people, text, otherwise=LEFT_OUT, offers=[BY_HAND])
+        yield from facts.ask(Topic.NO_GRADE, people, text, otherwise=NOT_IMPORTED, offers=[BY_HAND])
     elif text := grade.why_refused if grade else refusal_line(one.refused, one.found):
         details = [*(f"left out: {name}" for name in one.left_out), grade.not_used_note if grade else ""]
         if NEEDS_PACKAGE in (grade or one).notes:
@@ -124,7 +124,7 @@ def _open_tests(facts: ClassFacts, people: list[Person], grade: StudentGrade) ->
         people,
         f"{pluralize(len(tests), 'test')} without a verdict; {advice}",
         *_doubts(tests),
-        otherwise=LEFT_OUT,
+        otherwise=NOT_IMPORTED,
         offers=[(f"tests: {{{full}}}", "give all points"), (f"tests: {{{none}}}", "give 0 points")],
     )
 
@@ -174,7 +174,7 @@ def apart_only(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
             f"and {test.passed_together} with one process"
             for test in found.tests
         ),
-        otherwise=f"there is no grade, and {LEFT_OUT}" if found.is_systematic else "the failures count",
+        otherwise=f"there is no grade, and {NOT_IMPORTED}" if found.is_systematic else "the failures count",
         offers=[
             ("apart: false", "allow one process"),
             ("apart: true", "the failures count"),

@@ -33,7 +33,7 @@ def totals(facts: ClassFacts) -> Questions:
         yield from facts.ask_class(
             Topic.TOTAL,
             f"the rubric gives up to {number(ours)} points, but the column {roster.grade_heading} has {number(theirs)}",
-            otherwise=LEFT_OUT,
+            blocks_upload=True,
             offers=[
                 in_rubric(
                     f"scale_to: {number(theirs)}",
@@ -66,6 +66,7 @@ def unknown_total(facts: ClassFacts) -> Questions:
         text,
         # A maximum that is no number is probably a scale of words, which takes no points.
         otherwise=LEFT_OUT if written else f"a perfect lab gets {ours} points",
+        blocks_upload=bool(written),
         offers=[]
         if facts.rubric.scale_to
         else [
@@ -114,7 +115,7 @@ def marks(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
                 Topic.MARK,
                 [person],
                 f"{text}, but raftkit gives {number(ours)}",
-                otherwise=LEFT_OUT,
+                blocks_upload=True,
                 offers=[("overwrite: false", "keep that grade")],
                 about=number(theirs) or mark,
                 leave="replace that grade",
@@ -142,7 +143,7 @@ def import_files(facts: ClassFacts) -> Questions:
             Topic.IMPORT,
             "only Moodle's grading worksheet says who has submitted in a group: add it with --roster",
             "a group's folder has the group's number, so its grade and its report would reach another person",
-            otherwise=LEFT_OUT,
+            blocks_upload=True,
             about="no worksheet",
             leave="nobody has submitted in a group",
         )
@@ -171,7 +172,7 @@ def unclear_files(facts: ClassFacts) -> Questions:
             Topic.OWNER,
             [person for person in people if chosen in (person.id, *person.aliases)],
             f"{name} was matched to {chosen}, not {' or '.join(others)}; {advice}",
-            otherwise=LEFT_OUT,
+            blocks_upload=True,
             leave="the file counts for this student",
         )
 
@@ -190,6 +191,7 @@ def strangers(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
             [person],
             f"{person.doubt or f'no row of {roster.path.name} matches'}; if that file is old, export it again",
             otherwise="this work gets no grade" if person.doubt else LEFT_OUT,
+            blocks_upload=not person.doubt,
             offers=[facts.grouping(person, [absent[name]], f"it is the work of {name}") for name in likely],
             leave=LEAVE if person.doubt else "this is a student whom import.csv leaves out",
         )

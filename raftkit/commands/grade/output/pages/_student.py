@@ -10,6 +10,7 @@ from raftkit.commands.grade.output._feedback import score_notes
 from raftkit.commands.grade.output._visibility import redact_for_student
 from raftkit.commands.grade.output.pages._failure_groups import Case, Problem, student_problems
 from raftkit.commands.grade.output.pages._templates import render_page
+from raftkit.commands.grade.output.report_folders import STUDENTS
 from raftkit.errors import RaftkitError
 from raftkit.report.checks.unchecked import UncheckedSummary
 from raftkit.report.timeline import write_report
@@ -33,7 +34,7 @@ def write_student_page(grade: StudentGrade, title: str, folder: Path) -> None:
         OSError: It cannot be written.
     """
     seen = redact_for_student(grade)
-    page = folder / "students" / seen.report_folder / STUDENT_PAGE
+    page = folder / STUDENTS / seen.report_folder / STUDENT_PAGE
     page.parent.mkdir(parents=True, exist_ok=True)
     found = student_problems(seen)
     content = render_page(
