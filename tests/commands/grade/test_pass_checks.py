@@ -145,12 +145,14 @@ def test_servers_that_share_their_commands_in_memory_are_seen_in_a_run(tmp_path)
     assert (suspicion.file, "ApplyMsg{CommandValid: true" in suspicion.code) == ("raft/raft.go", True)
 
 
+@pytest.mark.nightly
 def test_a_submission_is_not_uploaded_before_its_messages_are_checked(tmp_path):
     make_course(tmp_path, {"one": raft()})
     assert uploaded_grades(ran(tmp_path, CheckingPool()).gradebook()) == []
     assert len(uploaded_grades(graded(tmp_path, CheckingPool()))) == 1
 
 
+@pytest.mark.nightly
 def test_a_claimed_submission_is_checked_in_its_own_evidence(tmp_path):
     make_course(tmp_path, {"one": raft()})
     (one,) = read_delivery(tmp_path / "class", ExitStack()).submissions

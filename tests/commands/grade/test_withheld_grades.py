@@ -98,3 +98,20 @@ def test_points_that_were_never_exported_do_not_pass_for_raftkits_own(monkeypatc
     Path("rubric.yaml").write_text(Path("rubric.yaml").read_text() + "scale_to: 100\n")
     grade(monkeypatch, OUT, CodePool())
     assert uploaded() == set()
+
+
+def test_an_old_zero_does_not_come_back_with_half_of_the_download(monkeypatch):
+    for code, expected in (({}, EVERYBODY), ({"13": "good"}, EVERYBODY), ({}, {"Ann", "Bo"})):
+        Course("Canvas", code={"11": "good", "12": "flaky"} | code).write()
+        Path("decisions.yaml").write_text("13: {points: 0, about: nothing}")
+        grade(monkeypatch, OUT, CodePool())
+        assert uploaded() == expected
+
+
+def test_a_report_says_that_a_kept_grade_counts(monkeypatch):
+    Course("Canvas", code=CLASS, marks={"12": "8.5"}, decided={"12": "overwrite: false"}).write()
+    grade(monkeypatch, OUT, CodePool())
+    told = [
+        file.parent.name for file in OUT.glob("students/*/report.html") if "another entry" in file.read_text()
+    ]
+    assert told == ["Bo-Two_12"]

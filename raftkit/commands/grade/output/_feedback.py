@@ -48,4 +48,6 @@ def score_notes(grade: StudentGrade) -> list[str]:
         left_out.append("any deduction, such as for late days")
     if left_out:
         notes.append(f"The points that you see are not your grade: they leave out {' and '.join(left_out)}.")
+    if grade.kept_mark:
+        notes.append("Your course system has another entry for this lab, and that one counts.")
     return notes

@@ -37,13 +37,13 @@ class SessionOutput:
         self._quiet = quiet
         self._began = time.monotonic()
         self._reported: set[str] = set()
+        self._kept_names: dict[str, str] = {}
+        """The new names of the files that may have the teacher's edits. The last screen lists them."""
 
     def clear_reports(self) -> None:
         """Remove the reports of earlier sessions."""
         if kept := clear_reports(self._folder):
-            self._screen.line(
-                f"files in {STUDENTS}/ may have your edits, so they are kept in {kept.name}/", "yellow"
-            )
+            self._kept_names[f"{STUDENTS}/"] = f"{kept.name}/"
 
     def write_student(self, grade: StudentGrade) -> None:
         """Write the files of one student."""
@@ -59,12 +59,12 @@ class SessionOutput:
 
     def write_class(self, book: Gradebook) -> None:
         """Write the gradebook, its tables and its page."""
-        self._say_what_was_kept(write_class(book, self._folder, self._roster))
+        self._kept_names |= write_class(book, self._folder, self._roster)
 
-    def _say_what_was_kept(self, kept_names: dict[str, str]) -> None:
-        for name, kept in kept_names.items():
+    def _say_what_was_kept(self) -> None:
+        for name, kept in self._kept_names.items():
             self._screen.line(f"{name} may have your edits, so it is kept as {kept}", "yellow")
-        if kept_names:
+        if self._kept_names:
             self._screen.line(f"to change points, use {DECISIONS_FILE}", "yellow")
 
     def _say_what_goes_back(self, book: Gradebook, folder: str) -> None:
@@ -107,12 +107,12 @@ class SessionOutput:
     def end(self, book: Gradebook, code: Exit) -> Exit:
         """Write the feedback, say how the class has done and what is left to do, and return the exit code."""
         folder = relative_path(str(self._folder))
-        for grade in book.students:
-            if (
-                book.is_complete and grade.key not in self._reported
-            ):  # the session was interrupted before that
+        # After Ctrl-C, the runs may be complete although some reports are not written yet.
+        for grade in book.students if book.is_complete else ():
+            if grade.key not in self._reported:
                 self.write_student(grade)
-        self._say_what_was_kept(write_feedback(book, self._folder))
+        self._kept_names |= write_feedback(book, self._folder)
+        self._say_what_was_kept()
         for text, style in class_lines(book):
             self._screen.line(text, style)
         took = format_duration(time.monotonic() - self._began)
@@ -126,6 +126,7 @@ class SessionOutput:
             self._say_who_is_left_out(book)
         else:
             missing = pluralize(book.not_run, "run")
+            self._screen.line("the upload files have no grades until all runs are made")
             self._screen.line(
                 f"{missing} still missing: to continue, use the same command with --resume", "bold yellow"
             )

@@ -64,9 +64,9 @@ class DecisionRecord(msgspec.Struct, kw_only=True):
         """Return a person's work in the last session; None if the person is new."""
         return next((self.shown[key] for key in record_keys(person) if key in self.shown), None)
 
-    def has_exported(self, person: Person, points: float) -> bool:
-        """Whether these points in the course system may come from this grading."""
-        return any(points in self.exported.get(key, ()) for key in record_keys(person))
+    def exported_for(self, person: Person) -> set[float]:
+        """Return the points that the course system may have from this grading."""
+        return {points for key in record_keys(person) for points in self.exported.get(key, ())}
 
     def save(self, folder: Path) -> None:
         """Write it into a grading's folder, or raise OSError."""

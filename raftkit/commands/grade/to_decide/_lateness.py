@@ -96,7 +96,9 @@ def dates(facts: ClassFacts) -> Questions:
         one for one in submissions if not (one.attempt.at or one.attempt.written_date or one.attempt.is_late)
     ]
     if late.share and undated:
-        everybody = (person.key for one in facts.prepared for person in one.submission.people)
+        everybody = {
+            person.key for one in facts.prepared for person in one.submission.people
+        } | facts.by_key.keys()
         whose = (
             f"of {some_names([one.student for one in undated])}"
             if len(undated) < len(submissions)

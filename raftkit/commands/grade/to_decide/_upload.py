@@ -89,14 +89,15 @@ def marks(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
         mark, ours = roster.mark_of(person.key), _imported_points(facts, person)
         theirs = amount_in(mark)
         differs = ours is not None and number(theirs) != number(ours)
-        is_from_here = theirs is not None and facts.decisions.record.has_exported(person, theirs)
+        exported = facts.decisions.record.exported_for(person)
         text = f'{roster.path.name} has "{shorten(mark, 40)}"'
         if differs and roster.is_locked(person.key) and not facts.kept_mark(person):
-            text = (
-                "Moodle says that this grade cannot be changed; unlock it in the gradebook, and export again"
-            )
             yield from facts.ask(
-                Topic.MARK, [person], text, otherwise="Moodle keeps its grade", about="locked"
+                Topic.MARK,
+                [person],
+                "Moodle says that this grade cannot be changed; unlock it in the gradebook, and export again",
+                otherwise="Moodle keeps its grade",
+                about="locked",
             )
         if facts.decisions.of(person.key).overwrite is not None:
             continue
@@ -110,7 +111,7 @@ def marks(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
                 about=mark,
                 leave="keep the excuse",
             )
-        elif mark and differs and not is_from_here:
+        elif mark and differs and theirs not in exported:
             yield from facts.ask(
                 Topic.MARK,
                 [person],
@@ -119,6 +120,16 @@ def marks(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
                 offers=[("overwrite: false", "keep that grade")],
                 about=number(theirs) or mark,
                 leave="replace that grade",
+            )
+        elif not one.submission.attempts and ours is not None and ours < max(exported, default=0):
+            # With half of the download, an old `points: 0` for a missing submission counts again.
+            yield from facts.ask(
+                Topic.MARK,
+                [person],
+                f"this download has no submission, but raftkit has exported {number(max(exported))} points before",
+                blocks_upload=True,
+                about=f"missing {number(max(exported))}",
+                leave=f"import {number(ours)} points",
             )
 
 
