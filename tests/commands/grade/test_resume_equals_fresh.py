@@ -53,7 +53,9 @@ def change(course, random):
             if len(course.roster) > 2 and random.random() < 0.3:
                 del course.roster[student]
         case "decide":
-            course.decided[student] = random.choice(("points: 7", "minus: 2", "late: 1", "overwrite: true"))
+            # Without `overwrite`, raftkit remembers a higher export for a student who is now absent, and asks.
+            points = "points: 7, overwrite: true"
+            course.decided[student] = random.choice((points, "minus: 2", "late: 1", "overwrite: true"))
 
 
 def results_in(out):
