@@ -11,6 +11,7 @@ import typer
 from raftkit.cli.options import parse_option
 from raftkit.cli.output_options import output_file, output_path
 from raftkit.report.screen.terminal import print_text
+from raftkit.support.output_files import OutputFile
 from raftkit.support.output_kinds import GRADESCOPE_RESULTS
 
 
@@ -76,6 +77,7 @@ def autograder(
     from raftkit.support.option_values import parse_duration
     from raftkit.worlds.sandbox import allowing_chroot
 
+    OutputFile(results, GRADESCOPE_RESULTS).remove()  # after a failure, old results would pass for these
     ends_at = time.monotonic() + (parse_option("--deadline", parse_duration, deadline) or 0)
     asked = fitted(load_rubric(rubric))
     with allowing_chroot(), tempfile.TemporaryDirectory(prefix="raftkit-grade-") as folder:

@@ -105,7 +105,6 @@ def grade_one(
         OSError: Results cannot be written.
     """
     file = OutputFile(results, GRADESCOPE_RESULTS)
-    file.remove()
     rubric.require_its_simulator()
     grading = Grading(rubric, [submission_at(submission, KEY)], folder, isolation=isolation)
     grading.open(resume=False)

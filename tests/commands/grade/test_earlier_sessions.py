@@ -1,11 +1,13 @@
 """What a session does with the reports and the evidence of earlier ones, and who has a row."""
 
 import csv
+import json
 from pathlib import Path
 
 import pytest
 from changing_course import TESTS, CodePool, Course, grade
 
+from raftkit.cli.commands import run
 from raftkit.commands.grade import read_gradebook
 
 OUT = Path("grades")
@@ -16,7 +18,7 @@ def regrade(tmp_path, monkeypatch):
     """A function that writes a course's files, grades them, and returns the runs that it has made."""
     monkeypatch.chdir(tmp_path)
 
-    def run(course, *decisions):
+    def grade_course(course, *decisions):
         course.write()
         if decisions:
             Path("decisions.yaml").write_text("\n".join(decisions))
@@ -24,7 +26,7 @@ def regrade(tmp_path, monkeypatch):
         grade(monkeypatch, OUT, pool)
         return pool.made
 
-    return run
+    return grade_course
 
 
 def rows():
@@ -138,3 +140,41 @@ def test_a_decision_overrules_the_row_that_a_files_name_suggests(regrade, line, 
     assert [each.notes for each in read_gradebook(OUT).students if each.points] == [
         ("submitted as s11_lab2",)
     ]
+
+
+@pytest.mark.parametrize("line", ["s11_lab2: {points: 0}", "s11_lab2: {run: other.py}"])
+@pytest.mark.parametrize("members", ["11", "11, s11_lab2"])
+def test_a_claim_gives_a_second_folder_of_that_student_no_say(regrade, members, line):
+    names = {"11": "s11_final", "12": "s11_lab2"}
+    course = Course("none", code={"11": "good", "12": "flaky"}, names=names, roster={"11": "Ann One"})
+    regrade(course, f"s11_final: {{group: [{members}]}}", line)
+    assert rows()[0]["points"] == "20"
+
+
+def test_a_chosen_attempt_of_an_absent_student_does_not_stop_the_grading(regrade):
+    regrade(Course("none", code={"11": "good"}), "12: {attempt: s12.zip}")
+    assert [row["points"] for row in rows()] == ["20", "", ""]
+
+
+@pytest.mark.parametrize(
+    ("line", "is_told"), [("", True), ("Lab_s11: {attempt: 2026-09-23-10-00-00}", False)]
+)
+def test_the_last_attempt_is_said_to_count_only_if_it_does(tmp_path, monkeypatch, line, is_told):
+    monkeypatch.chdir(tmp_path)
+    Course("none", has_roster=False).write()
+    Path("decisions.yaml").write_text(line)
+    Path("download").mkdir()
+    for day in (23, 24):
+        Path(f"download/Lab_s11_attempt_2026-09-{day}-10-00-00_raft.py").write_text("good")
+    grade(monkeypatch, OUT, CodePool())
+    assert any("the last of 2" in note for note in read_gradebook(OUT).students[0].notes) is is_told
+
+
+def test_a_refused_autograder_leaves_no_old_results(tmp_path):
+    results = tmp_path / "results.json"
+    results.write_text(
+        json.dumps({"score": 40, "output": "", "output_format": "text", "visibility": ""}, indent=2)
+    )
+    options = ["--rubric", str(tmp_path / "missing.yaml"), "--results", str(results)]
+    assert run(["grade", "autograder", str(tmp_path), *options]) == 4
+    assert not results.exists()

@@ -176,7 +176,9 @@ class Decisions:
             # The name before `group` stands for the group. But the list offers a stamped line for each member.
             is_for_group = bool(line.group) or (not line.about and heads.issuperset(people))
             # Only a stand-in whose work is graded passes its lines on. Another may be a duplicate with 0 points.
-            is_for_stand_in = people == [one.people[0]] and people[0] in self._stand_ins(one)
+            is_for_stand_in = people[0] in self._stand_ins(one)
+            if is_for_stand_in and people[0] != one.people[0] and not line.group:
+                continue
             for person in one.people if is_for_group or is_for_stand_in else people:
                 self._lines_of[person.key].append(line)
 
@@ -190,7 +192,7 @@ class Decisions:
         ]
         one = replace(one, run=add_up(lines).run)
         choice = next((line for line in lines if line.attempt), None)
-        return replace(one, attempts=(_attempt(one, choice),), problem="") if choice else one
+        return replace(one, attempts=(_attempt(one, choice),), problem="") if choice and one.attempts else one
 
     def counts(self, line: Decision, key: str) -> bool:
         """Whether a line's stamp, if it has one, fits the submission of the person with this key."""

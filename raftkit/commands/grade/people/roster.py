@@ -199,8 +199,11 @@ class Roster:
         people = [person for one in submissions if one.key not in members for person in one.people]
         doubts = self._identify(people, grouped, system, is_own=is_own)
         if not system:  # the students have named the files
-            unclaimed = [person for person in people if person.names.isdisjoint(claimed)]
-            inferred = rows_in_file_names(unclaimed, self._rows, self._row_of)
+            # A claimed file still counts as a rival: a second file of that student must not become a match.
+            inferred = rows_in_file_names(people, self._rows, self._row_of)
+            for person in people:
+                if person.names.intersection(claimed):
+                    inferred.pop(person.key, None)
             self._row_of |= inferred
             submissions = [
                 replace(one, notes=(*one.notes, f"submitted as {one.student}"))

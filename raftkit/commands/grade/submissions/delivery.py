@@ -193,8 +193,6 @@ def _attempts(pieces: Sequence[Piece], *, is_canvas: bool) -> tuple[tuple[Attemp
             files, notes = [file for file, _ in renamed], [note for _, note in renamed if note]
         late = any(piece.is_late for piece in own)
         attempts.append(Attempt(name=at or own[0].source.name, files=tuple(files), at=at, is_late=late))
-    if len(attempts) > 1:
-        notes.append(f"the last of {len(attempts)} attempts counts: {attempts[-1].name}")
     return tuple(attempts), tuple(notes)
 
 
