@@ -55,7 +55,7 @@ def test_a_syntax_error_does_not_hide_a_suite(right, wrong):
 
 def test_only_the_beginning_of_a_huge_file_is_read(tmp_path):
     file = tmp_path / "data.yaml"
-    file.touch()
+    file.write_text("data: ")  # a file of only zeros would be read as UTF-32
     os.truncate(file, 3 << 30)
     tracemalloc.start()
     try:
