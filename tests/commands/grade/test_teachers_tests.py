@@ -148,7 +148,7 @@ def test_a_preview_names_each_lab_that_does_not_build_and_a_grading_the_whole_mo
     ]
     shutil.rmtree(tmp_path / "class/no-service")
     make_course(tmp_path)
-    assert f"raft/ needs {module}, which raftkit does not find on this machine\n" in grade(tmp_path).stdout
+    assert f"raft/ needs {module}, which raftkit does not find on this machine; if" in grade(tmp_path).stdout
 
 
 @pytest.mark.slow
