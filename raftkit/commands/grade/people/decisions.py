@@ -177,7 +177,8 @@ class Decisions:
             is_for_group = bool(line.group) or (not line.about and heads.issuperset(people))
             # Only a stand-in whose work is graded passes its lines on. Another may be a duplicate with 0 points.
             is_for_stand_in = people[0] in self._stand_ins(one)
-            if is_for_stand_in and people[0] != one.people[0] and not line.group:
+            is_work_graded = people[0] == one.people[0]
+            if is_for_stand_in and not is_work_graded and not line.group:
                 continue
             for person in one.people if is_for_group or is_for_stand_in else people:
                 self._lines_of[person.key].append(line)

@@ -199,18 +199,7 @@ class Roster:
         people = [person for one in submissions if one.key not in members for person in one.people]
         doubts = self._identify(people, grouped, system, is_own=is_own)
         if not system:  # the students have named the files
-            # A claimed file still counts as a rival: a second file of that student must not become a match.
-            inferred = rows_in_file_names(people, self._rows, self._row_of)
-            for person in people:
-                if person.names.intersection(claimed):
-                    inferred.pop(person.key, None)
-            self._row_of |= inferred
-            submissions = [
-                replace(one, notes=(*one.notes, f"submitted as {one.student}"))
-                if one.key in inferred
-                else one
-                for one in submissions
-            ]
+            submissions = self._infer_rows(submissions, people, claimed)
         # moodle.csv and canvas.csv address people by number, so they must not get the numbers of another register.
         self._has_own_numbers = (
             is_own
@@ -272,11 +261,10 @@ class Roster:
     def _row(self, row: int, *, is_worksheet: bool) -> RosterRow:
         skipped = self._grade, self._columns["group"]
         cells = ["" if place in skipped else self._cell(row, place) for place in range(len(self._headings))]
+        # The folder of team 8 is not the work of whoever got 8 points in another lab.
         for place in self._assignment_columns:
             if amount_in(cells[place]) is not None:
-                cells[place] = (
-                    ""  # the folder of team 8 is not the work of whoever got 8 points in another lab
-                )
+                cells[place] = ""
         number = self._number(row)
         first = self._columns["id"] or 0
         if is_worksheet and (match := _PARTICIPANT.fullmatch(cells[first])):
@@ -333,6 +321,20 @@ class Roster:
                 f"the number {person.id} belongs to {row.name or 'somebody else'} in {self.path.name}"
             )
         return doubts
+
+    def _infer_rows(
+        self, submissions: Sequence[Submission], people: Sequence[Person], claimed: Collection[str]
+    ) -> list[Submission]:
+        """Match people by a part of their file's name. Return the submissions, with a note on each such match."""
+        # A claimed file still counts as a rival: a second file of that student must not become a match.
+        suggested = rows_in_file_names(people, self._rows, self._row_of)
+        claimed_keys = {person.key for person in people if person.names.intersection(claimed)}
+        inferred = {key: row for key, row in suggested.items() if key not in claimed_keys}
+        self._row_of |= inferred
+        return [
+            replace(one, notes=(*one.notes, f"submitted as {one.student}")) if one.key in inferred else one
+            for one in submissions
+        ]
 
     def _of_people(self, submission: Submission, doubts: Mapping[str, str], system: str) -> Submission:
         people, notes = [], []
