@@ -12,6 +12,7 @@ RaftkitError
 
 from collections.abc import Iterable
 from enum import StrEnum
+from pathlib import Path
 
 from raftkit.model import MACHINE_FAULT, SIMULATOR_VERSION, Failure, Verdict
 from raftkit.model.evidence import Evidence
@@ -94,6 +95,16 @@ class ContractError(RaftkitError):
             found=found.strip(),
             wanted="a module that only defines a class, and runs no other code when it is imported",
             refusal=Refusal.UNFINISHED,
+        )
+
+    @classmethod
+    def does_not_compile(cls, error: SyntaxError, implementation: Path) -> "ContractError":
+        """Return the refusal of Python code with a syntax error, which may be in a file that it imports."""
+        file = Path(error.filename or implementation)
+        return cls(
+            f"{file.name} does not compile: {error.msg}",
+            where=f"{file}:{error.lineno}" if error.lineno else str(file),
+            found=(error.text or "").rstrip(),
         )
 
     def __str__(self) -> str:

@@ -1,4 +1,4 @@
-"""The default implementation: the one in the current folder.
+"""The default implementation: the one in the current folder, or in the project around it.
 
 Files are only read for this, never imported. If there are several implementations, they are listed and
 nothing runs, because it is unclear which one is meant.
@@ -11,11 +11,12 @@ from pathlib import Path
 
 from raftkit.contract._app_source import is_app_adapter
 from raftkit.contract._go_lab import go_labs, go_service, refuse_go_without_raft, usual_go_labs
-from raftkit.contract._other_raft import app_without_adapter, refuse_other_raft
+from raftkit.contract._other_raft import app_without_adapter, refuse_other_raft, refuse_second_raft
 from raftkit.contract._program import program_in
 from raftkit.contract._raft_class import defines_raft, defines_service, is_test, modules_imported_by
 from raftkit.contract._walk import walk
 from raftkit.errors import ContractError
+from raftkit.support.project import project_tops
 
 OWN_FILE = "raft.py"
 """An implementation in a folder has this name."""
@@ -71,7 +72,7 @@ def _python_files(folder: Path) -> list[Path]:
 
 
 def default_implementation(cwd: Path | None = None, *, service: bool = False) -> str:
-    """Find what is tested when nothing is named, as one would name it: what lies here, or else the reference.
+    """Find what is tested when nothing is named, as one would name it: a Raft here or in the project, or the reference.
 
     Python in the current folder, in the folders directly in it (``raftkit new`` makes one), or in the packages of
     ``src`` comes before anything that lies deeper. A key/value service is taken if there is no Raft, or if ``service``
@@ -81,13 +82,27 @@ def default_implementation(cwd: Path | None = None, *, service: bool = False) ->
         ContractError: There are several, or the folder has a Raft or Go code that raftkit cannot run.
     """
     here = (cwd or Path.cwd()).resolve()
-    found = services_in(here) if service else []
-    found = found or rafts_near(here) or services_in(here)
-    if len(found) > 1:
-        raise several_implementations(here, found, here)
-    if found:
+    tops = list(project_tops(here))
+    # Among a project's tests, a Raft is more likely a mock than the one that the user means.
+    start = here
+    if tops and not _TESTS.isdisjoint(here.relative_to(tops[0]).parts) and rafts_near(tops[0]):
+        start = tops[0]
+
+    for folder in dict.fromkeys([start, *tops]):
+        found = services_in(folder) if service else []
+        found = found or rafts_near(folder) or services_in(folder)
+        if not found:
+            if folder in tops:
+                refuse_unfit_code(folder)
+            continue
+        if folder != start and not here.is_relative_to(found[0].parent):
+            refuse_second_raft(here)
+        if len(found) > 1:
+            raise several_implementations(folder, found, here)
         return _name(found[0], here)
-    refuse_unfit_code(here)
+
+    if here not in tops:
+        refuse_unfit_code(here)
     return REFERENCE
 
 
@@ -154,5 +169,5 @@ def _python_below(top: Path) -> list[Path]:
 
 def _name(file: Path, here: Path) -> str:
     """An implementation as one would type it here: by its folder where that is enough."""
-    is_enough = file.parent != here and (file.suffix == ".go" or file.name == OWN_FILE)
+    is_enough = not here.is_relative_to(file.parent) and (file.suffix == ".go" or file.name == OWN_FILE)
     return os.path.relpath(file.parent if is_enough else file, here)

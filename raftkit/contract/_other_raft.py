@@ -9,7 +9,7 @@ from pathlib import Path
 from raftkit.contract._app_source import app_files, imported_names, transports_in
 from raftkit.contract._linked_files import linked_files
 from raftkit.contract._program import could_be_program
-from raftkit.contract._raft_class import is_generated, is_test
+from raftkit.contract._raft_class import is_generated, is_test, syntax_error_in
 from raftkit.contract._walk import walk
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError
@@ -37,9 +37,36 @@ def refuse_other_raft(folder: Path) -> None:
     Raises:
         ContractError: It does.
     """
-    found = list(islice(filter(_looks_like_raft, islice(_sources(folder), MOST_READ)), _SHOWN))
+    found = _raft_sources(folder)
+    _refuse_syntax_errors(found)
     if found:
-        raise app_without_adapter(folder) or other_raft(folder, found)
+        raise app_without_adapter(folder) or other_raft(folder, found[:_SHOWN])
+
+
+def refuse_second_raft(folder: Path) -> None:
+    """Refuse a folder with a broken or unfit Raft, although its project has another one, which would pass in its place.
+
+    This takes more evidence than ``refuse_other_raft``, because a project's scripts also speak of terms and leaders.
+
+    Raises:
+        ContractError: A file that looks like a Raft does not parse, or has both of its RPCs.
+    """
+    found = _raft_sources(folder)
+    _refuse_syntax_errors(found)
+    for file in found:
+        text = read_text(file).lower().replace("_", "")
+        if "requestvote" in text and "appendentries" in text:
+            refuse_other_raft(folder)
+
+
+def _refuse_syntax_errors(files: list[Path]) -> None:
+    for file in files:
+        if file.suffix == ".py" and (error := syntax_error_in(file)):
+            raise ContractError.does_not_compile(error, file)
+
+
+def _raft_sources(folder: Path) -> list[Path]:
+    return list(filter(_looks_like_raft, islice(_sources(folder), MOST_READ)))
 
 
 def app_without_adapter(project: Path, tested_file: Path | None = None) -> ContractError | None:

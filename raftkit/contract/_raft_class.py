@@ -57,6 +57,17 @@ def parse_python(file: Path) -> ast.Module | None:
     return _parse(_read(file))
 
 
+def syntax_error_in(file: Path) -> SyntaxError | None:
+    """Return the first syntax error in a file; None if it has none."""
+    try:
+        _parse_or_raise(_read(file), str(file))
+    except SyntaxError as error:
+        return error
+    except (ValueError, RecursionError, MemoryError):
+        pass  # it is no text, or nested too deeply, so it is nobody's Raft
+    return None
+
+
 def _read(file: Path) -> bytes:
     """Return a file's bytes; empty if it cannot be read, or is too long to be a Raft."""
     try:
@@ -68,12 +79,16 @@ def _read(file: Path) -> bytes:
 
 
 def _parse(text: bytes) -> ast.Module | None:
+    try:
+        return _parse_or_raise(text)
+    except (SyntaxError, ValueError, RecursionError, MemoryError):
+        return None
+
+
+def _parse_or_raise(text: bytes, file_name: str = "<unknown>") -> ast.Module:
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")  # about the file's own text, which is shown when it is loaded
-        try:
-            return ast.parse(text)
-        except (SyntaxError, ValueError, RecursionError, MemoryError):
-            return None
+        return ast.parse(text, file_name)
 
 
 def _is_raft(node: ast.ClassDef) -> bool:

@@ -147,12 +147,7 @@ def _never_imported(location: Location, task: Task, stack: str) -> ContractError
 def _cannot_load(location: Location, error: BaseException) -> ContractError:
     summary, details, _ = describe_error(first_in_group(error))
     if isinstance(error, SyntaxError):
-        place = f"{error.filename}:{error.lineno}"
-        return ContractError(
-            f"{Path(error.filename or location.path).name} does not compile: {error.msg}",
-            where=place,
-            found=(error.text or "").rstrip(),
-        )
+        return ContractError.does_not_compile(error, location.path)
     if isinstance(error, ImportError):
         return ContractError(
             f"{location.path.name} cannot be imported: {error}",
