@@ -21,7 +21,6 @@ from raftkit.cli.options import (
     SeedsOption,
     parse_jobs,
     parse_option,
-    parse_run_count,
     parse_runs,
     read_filter,
     refuse_jobs_with,
@@ -29,6 +28,7 @@ from raftkit.cli.options import (
 from raftkit.cli.output_options import JsonOption, OutputOption
 from raftkit.cli.run_options import require_isolation
 from raftkit.model import USUAL_MODE, OracleSet
+from raftkit.runs.options import parse_run_count
 from raftkit.support.option_values import parse_seeds
 from raftkit.support.output_files import remove_reports
 

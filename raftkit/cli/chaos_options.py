@@ -5,7 +5,7 @@ from typing import Annotated
 
 import typer
 
-from raftkit.cli.options import parse_option, whole_number
+from raftkit.cli.options import parse_option
 from raftkit.runs.chaos import (
     LEAST_SERVERS,
     MOST_SERVERS,
@@ -17,6 +17,7 @@ from raftkit.runs.chaos import (
     ChaosOptions,
     HarshSeeds,
 )
+from raftkit.support.option_values import whole_number
 
 ServersOption = Annotated[
     str,

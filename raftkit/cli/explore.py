@@ -7,16 +7,10 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.naming import name_tests_as_asked
-from raftkit.cli.options import (
-    ImplOption,
-    JobsOption,
-    parse_jobs,
-    parse_option,
-    parse_or_refuse,
-    whole_number,
-)
+from raftkit.cli.options import ImplOption, JobsOption, parse_jobs, parse_option, parse_or_refuse
 from raftkit.cli.output_options import OUTPUT_NAMES, output_file
 from raftkit.commands.explore.bounds import ALL, KINDS, MOST_SERVERS, PARTS, Bounds, SnapshotBounds
+from raftkit.support.option_values import whole_number
 from raftkit.support.output_kinds import SUITE
 from raftkit.support.paths import advice_on_code, is_code
 

@@ -120,7 +120,8 @@ class CommandGroup(typer.Typer):
         self, name: str | None = None, **settings: Any
     ) -> Callable[[CommandFunctionType], CommandFunctionType]:
         """Add a command."""
-        return super().command(name, cls=HelpCommand, **settings)
+        settings.setdefault("cls", HelpCommand)
+        return super().command(name, **settings)
 
 
 def paragraphs(command: Any) -> list[str]:

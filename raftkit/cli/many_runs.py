@@ -114,11 +114,16 @@ class ManyRuns:
             verbose=common.verbose,
             quiet=common.quiet,
             page=self.page,
-            given=_typed_options(common.context),
+            given=_given_options(common.context),
         )
 
 
-def _typed_options(context: typer.Context) -> tuple[str, ...]:
-    """Return the longest name of each option on the command line."""
-    typed = [option for option in options(context.command) if is_typed(context, option.name)]
-    return tuple(max(option.opts, key=len) for option in typed)
+def _given_options(context: typer.Context) -> tuple[str, ...]:
+    """Return the longest name of each option that was typed, or comes from the project's settings."""
+    settings = context.default_map or {}
+    given = [
+        option
+        for option in options(context.command)
+        if option.name in settings or is_typed(context, option.name)
+    ]
+    return tuple(max(option.opts, key=len) for option in given)

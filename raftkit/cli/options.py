@@ -9,15 +9,14 @@ from typing import Annotated, TypeVar
 import typer
 from msgspec import UNSET
 
-from raftkit.course.name_filter import NameFilter, parse_go_pattern, parse_keywords
-from raftkit.model import LARGEST_CLOCK_FACTOR, DiskModel, Limits, OracleSet
+from raftkit.course.name_filter import LAB_DEMANDS, NameFilter, parse_go_pattern, parse_keywords
+from raftkit.model import LARGEST_CLOCK_FACTOR, DiskModel, Limits, OracleSet, Profile
 from raftkit.model.log_levels import LogLevel, parse_log_level
 from raftkit.report.screen.color import ColorChoice, set_color_choice
-from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
+from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS, XDIST_ALL_CORES, parse_job_count, parse_run_count
 from raftkit.support.option_values import nanoseconds, parse_duration, parse_size
 
 _T = TypeVar("_T")
-_MOST_DIGITS = 18
 
 
 def parse_option(option: str, parse: Callable[[str], _T], text: str) -> _T | None:
@@ -38,13 +37,6 @@ def log_level(text: str | None) -> LogLevel:
     if text is None:
         return UNSET
     return parse_or_refuse("--log-level", parse_log_level, text)
-
-
-def whole_number(what: str, text: str, most: int, least: int = 1) -> int:
-    """Return a whole number between two bounds; ``what`` it is, a refusal says: ``number of jobs``."""
-    if not (text.isascii() and text.isdigit() and len(text) <= _MOST_DIGITS and least <= int(text) <= most):
-        raise ValueError(f"{text!r} is not a {what}: write a whole number from {least} to {most}")
-    return int(text)
 
 
 def servers(text: str) -> frozenset[int]:
@@ -94,9 +86,6 @@ def topics(text: str) -> frozenset[str]:
 # -- Shared options
 
 
-MOST_JOBS = 1024
-_XDIST_ALL_CORES = ("auto", "logical")
-"""The values of pytest-xdist's ``-n`` that ask for one worker for each core."""
 JOBS_NAMES = ("--jobs", "-j", "-p")
 
 ImplOption = Annotated[str | None, typer.Option(metavar="SPEC", help=RUN_OPTIONS["--impl"])]
@@ -140,11 +129,11 @@ DaskOption = Annotated[
 
 def parse_jobs(text: str) -> int:
     """Return a number of processes. ``auto`` means one for each core."""
-    if text in _XDIST_ALL_CORES:
-        from raftkit.runs.batch.workers.cores_and_signals import cores
+    if count := parse_job_count(text):
+        return count
+    from raftkit.runs.batch.workers.cores_and_signals import cores
 
-        return cores()
-    return whole_number("number of jobs", text, MOST_JOBS)
+    return cores()
 
 
 def refuse_jobs_with(dask: str, jobs: str) -> None:
@@ -155,8 +144,6 @@ def refuse_jobs_with(dask: str, jobs: str) -> None:
             param_hint="--jobs",
         )
 
-
-MOST_RUNS = 100_000_000
 
 SeedsOption = Annotated[
     str,
@@ -222,17 +209,12 @@ def refuse_beside(option: str, other_values: dict[str, object]) -> None:
 
 def parse_runs(text: str) -> int:
     """Return the value of ``-n``, which users of pytest-xdist may take for the number of workers."""
-    if text in _XDIST_ALL_CORES:
+    if text in XDIST_ALL_CORES:
         raise ValueError(
             f"{text!r} is not a number of runs: -n sets how often a test runs. "
             f"To run tests on all cores, use -j {text}"
         )
     return parse_run_count(text)
-
-
-def parse_run_count(text: str) -> int:
-    """Return a number of runs, such as ``1000`` or ``1,000``."""
-    return whole_number("number of runs", text.replace("_", "").replace(",", ""), MOST_RUNS)
 
 
 KeywordOption = Annotated[
@@ -247,6 +229,14 @@ GoRunOption = Annotated[
     str,
     typer.Option(
         "-run", metavar="REGEX", help="Run only tests whose name matches REGEX, as with go test -run."
+    ),
+]
+ProfileOption = Annotated[
+    Profile,
+    typer.Option(
+        metavar="WHICH",
+        help="lab: run all tests. library: skip four tests of optimizations that a Raft library may lack "
+        f"({', '.join(LAB_DEMANDS)}).",
     ),
 ]
 

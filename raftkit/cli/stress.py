@@ -1,5 +1,6 @@
 """``raftkit stress``: many seeds on all cores."""
 
+from dataclasses import replace
 from typing import Annotated
 
 import typer
@@ -8,8 +9,9 @@ from raftkit.cli.completion import complete_tests
 from raftkit.cli.many_runs import ManyRuns, SequentialOption
 from raftkit.cli.naming import name_tests_as_asked, or_default
 from raftkit.cli.option_groups import with_option_groups
-from raftkit.cli.options import GoRunOption, KeywordOption, TotalLimitOption
+from raftkit.cli.options import GoRunOption, KeywordOption, ProfileOption, TotalLimitOption, is_typed
 from raftkit.cli.run_options import CommonOptions, SuiteOptions, with_refusal_as_json
+from raftkit.model import Profile
 from raftkit.runs.options import USUAL_LIMITS
 
 
@@ -24,13 +26,15 @@ def stress(
         typer.Argument(
             metavar="NAMES",
             autocompletion=complete_tests,
-            help="Parts (2A), tests (TestFigure82C) or suite files (my.yaml). Default: 2A to 2D, and "
+            help="Parts (2A), tests (TestFigure82C) or suite files (my.yaml). Default: the tests in the "
+            "project's settings, or else 2A to 2D, and "
             "extras such as membership changes if your Raft has them. With --resume: the results folder or id of the "
             "earlier command to continue.",
         ),
     ] = None,
     keyword: KeywordOption = "",
     go_run: GoRunOption = "",
+    profile: ProfileOption = Profile.LAB,
     sequential: SequentialOption = False,
     total_limit: TotalLimitOption = USUAL_LIMITS["--total-limit"],
 ) -> int:
@@ -54,4 +58,5 @@ def stress(
     options = many.read(
         common, names, suite.impl, suite.mode(common), keyword, go_run, sequential, total_limit
     )
+    options = replace(options, profile=profile, adds_extras=not is_typed(common.context, "names"))
     return run_batch(StressCommand(options), options)

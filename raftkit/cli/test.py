@@ -15,16 +15,17 @@ from raftkit.cli.options import (
     GoRunOption,
     KeywordOption,
     LastFailedOption,
+    ProfileOption,
     TotalLimitOption,
     WatchOption,
     filter_options,
+    is_typed,
     parse_jobs,
     parse_option,
     parse_or_refuse,
     parse_runs,
     read_filter,
     refuse_beside,
-    whole_number,
 )
 from raftkit.cli.output_options import output_path
 from raftkit.cli.run_options import (
@@ -34,7 +35,6 @@ from raftkit.cli.run_options import (
     require_isolation,
     with_refusal_as_json,
 )
-from raftkit.course.name_filter import NO_LAB_DEMANDS, NameFilter
 from raftkit.model import AIMED_TEST, KV, KV_STORM, SWARM_TEST, Clock, Limits, Profile
 from raftkit.report.screen.color import ColorChoice
 from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
@@ -45,6 +45,7 @@ from raftkit.support.option_values import (
     parse_seed,
     parse_seeds,
     parse_size,
+    whole_number,
 )
 from raftkit.support.output_files import make_folder
 
@@ -70,7 +71,8 @@ def run_tests(
             autocompletion=complete_tests,
             help="Parts (2A to 2D, also called 3A to 3D; kv for the key/value lab), tests (TestFigure82C) or "
             "suite files (my.yaml, my.yaml::TestX). "
-            "Default: parts 2A to 2D. If those pass, raftkit continues with chaos tests, which inject many "
+            "Default: the tests in the project's settings, or else parts 2A to 2D. "
+            "If those pass, raftkit continues with chaos tests, which inject many "
             "faults, and then tests extras such as membership changes, if your Raft has them. In the folder "
             "of a key/value service, the default is kv.",
         ),
@@ -88,14 +90,7 @@ def run_tests(
     ] = None,
     keyword: KeywordOption = "",
     go_run: GoRunOption = "",
-    profile: Annotated[
-        Profile,
-        typer.Option(
-            metavar="WHICH",
-            help="lab: run all tests. library: skip four tests of optimizations that a Raft library may lack "
-            "(TestRPCBytes2B, TestCount2B, TestBackup2B, TestFigure8Unreliable2C).",
-        ),
-    ] = Profile.LAB,
+    profile: ProfileOption = Profile.LAB,
     collect_only: Annotated[
         bool, typer.Option("--collect-only", "--co", help="List the tests without running them.")
     ] = False,
@@ -140,6 +135,7 @@ def run_tests(
     # `raftkit --help` loads this module too, so the slow imports wait until here.
     from raftkit.commands.test.options import Options
     from raftkit.commands.test.session import run_session
+    from raftkit.suite import PARTS
 
     seeds = _choose_seeds(common)
     if last_failed:
@@ -181,12 +177,17 @@ def run_tests(
         return debug_session(names, suite.impl, seeds, limits, mode)
 
     is_whole_service = [name.lower() for name in names] == [KV]
+    default_names = list(PARTS)
+    if names and not is_whole_service and not is_typed(common.context, "names"):
+        # The settings' tests take the place of the lab's parts, so the chaos tests still follow.
+        default_names, names = names, []
     is_narrowed = bool(keyword or go_run or no_storm)
     wants_all_tests = (is_whole_service or not names) and not is_narrowed
     if no_storm and is_whole_service:
         # The storms of a Raft are in suites of their own, but those of a service are among the tests of `kv`.
         keyword = _narrow(keyword, f"not {KV_STORM} and not {SWARM_TEST} and not {AIMED_TEST}")
-    name_filter, equivalent_options = _read_name_filter(keyword, go_run, profile)
+    name_filter = read_filter(keyword, go_run)
+    profile_options = () if profile is Profile.LAB else ("--profile", profile.value)
     _check_folder("--trace", trace)
     # The log lines of several tests would be mixed up.
     jobs = 1 if common.verbose else parse_option("--jobs", parse_jobs, common.jobs)
@@ -196,6 +197,7 @@ def run_tests(
 
     options = Options(
         names=names,
+        default_names=default_names,
         storms_last=wants_all_tests,
         implementation=suite.impl,
         seeds=seeds,
@@ -205,7 +207,8 @@ def run_tests(
         json=common.json,
         junit=common.junit,
         name_filter=name_filter,
-        filter_options=equivalent_options,
+        filter_options=(*filter_options(keyword, go_run), *profile_options),
+        profile=profile,
         max_failures=max_failures,
         durations=_read_count("--durations", durations),
         check_determinism=check_determinism,
@@ -233,18 +236,6 @@ def run_tests(
 
 def _refuse(option: str, other_option: str) -> NoReturn:
     raise typer.BadParameter(f"this option does not work with {other_option}", param_hint=option)
-
-
-def _read_name_filter(
-    keyword: str, go_run: str, profile: Profile
-) -> tuple[NameFilter | None, tuple[str, ...]]:
-    """Return the filter of ``-k``, ``-run`` and ``--profile``, and options that give the same one."""
-    # The user's own expression is read first, so that an error quotes only that.
-    name_filter = read_filter(keyword, go_run)
-    if profile is Profile.LIBRARY:
-        keyword = _narrow(keyword, NO_LAB_DEMANDS)
-        name_filter = read_filter(keyword, go_run)
-    return name_filter, filter_options(keyword, go_run)
 
 
 def _read_count(option: str, text: str | None) -> int | None:

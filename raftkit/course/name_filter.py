@@ -13,7 +13,7 @@ from raftkit.course.names import names_of
 
 NameFilter = Callable[[str], bool]
 """Takes a test's name, and after a space its title."""
-NO_LAB_DEMANDS = "not (RPCBytes2B or Count2B or Backup2B or Figure8Unreliable2C)"
+LAB_DEMANDS = ("TestRPCBytes2B", "TestCount2B", "TestBackup2B", "TestFigure8Unreliable2C")
 """What a library was never made for: few messages and bytes, and logs that are repaired within ten seconds, however
 long they are and however late answers come."""
 _TOKEN = re.compile(r"[()]|[^\s()]+")

@@ -18,6 +18,7 @@ from raftkit.model import (
 )
 from raftkit.model.log_levels import LogLevel, parse_log_level
 from raftkit.pytest_plugin.options import given_value
+from raftkit.pytest_plugin.project import setting
 from raftkit.runs.options import USUAL_LIMITS
 from raftkit.runs.test_session.settings import Settings
 from raftkit.support.machine_faults import fault_of
@@ -41,7 +42,9 @@ def parse_settings(config: pytest.Config, session_folder: Path) -> Settings:
     from raftkit.runner.setup.subject import require_utf8_paths
 
     start_folder = config.invocation_params.dir
-    given_implementation = given_value(config, "--impl") or _impl_of_the_project(config)
+    given_implementation = (
+        given_value(config, "--impl") or _impl_of_the_project(config) or setting(config, "impl")
+    )
     try:
         implementation = given_implementation or default_implementation(start_folder)
         location = locate(implementation, impls=impls_dir(), cwd=start_folder)
@@ -120,7 +123,7 @@ def _limits(config: pytest.Config) -> Limits:
     def value(name: str, parse: Callable[[str], _Value]) -> _Value:
         text = given_value(config, name)
         if text is None:
-            text = USUAL_LIMITS[name]
+            text = setting(config, name.removeprefix("--")) or USUAL_LIMITS[name]
         return _parse(name, parse, text)
 
     return Limits(

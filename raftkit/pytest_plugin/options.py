@@ -83,8 +83,12 @@ def _help_texts() -> dict[str, str]:
     }
 
 
-def are_wanted(arguments: Sequence[str], start_folder: Path) -> bool:
-    """Whether to declare the options: for the help, if the plugin is named, or if one is given together with suites."""
+def are_wanted(arguments: Sequence[str], start_folder: Path, *, has_project: bool = False) -> bool:
+    """Whether to declare the options: for the help, if the plugin is named, or if one is given with suites.
+
+    Args:
+        has_project: Whether there may be a project's settings, which can name suites, too.
+    """
     given_names = {argument.partition("=")[0] for argument in arguments}
     if not given_names.isdisjoint({"-h", "--help"}):
         return True
@@ -92,6 +96,8 @@ def are_wanted(arguments: Sequence[str], start_folder: Path) -> bool:
         return True
     if given_names.isdisjoint(_OPTIONS):
         return False
+    if has_project:
+        return True
 
     # A worker must answer as the controller did. But the controller has since created the folders of these two
     # options, which would now look like folders with tests.

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from raftkit.course.names import own_part
 from raftkit.model import SIMULATOR_VERSION, Failure, Result
 from raftkit.report.other_simulator import repeat_lines
 from raftkit.support.text import sanitize_line
@@ -74,6 +75,9 @@ class ReportedResult:
 def repeat_command(names: Sequence[str], implementation: str, seed: int, options: Sequence[str]) -> str:
     """Return the command that runs these tests again, quoted for a shell."""
     words = ["raftkit", "test", *names, "--impl", implementation, "--seed", str(seed), *options]
+    # A project's settings may have a profile that skips tests of these parts. It never skips a test that is named.
+    if not {"2B", "2C"}.isdisjoint(map(own_part, names)):
+        words += ["--profile", "lab"]
     return shlex.join(words)
 
 

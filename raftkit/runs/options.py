@@ -1,4 +1,4 @@
-"""The options of a run, for raftkit's commands and for pytest: their help texts, and how a command line spells them."""
+"""The options of a run, for raftkit's commands and for pytest: their help, their parsers and their spelling."""
 
 from dataclasses import replace
 
@@ -7,7 +7,7 @@ from msgspec import UNSET
 from raftkit.model import SECOND, Clock, Limits, OracleSet, RunMode
 from raftkit.model.harshness import Harshness
 from raftkit.model.log_levels import log_level_text
-from raftkit.support.option_values import duration_text, size_text
+from raftkit.support.option_values import duration_text, size_text, whole_number
 
 WHICH_ORACLES = (
     "Which checks to run. lab: only the checks that the course's tests make. all: also check every message "
@@ -15,7 +15,7 @@ WHICH_ORACLES = (
 )
 RUN_OPTIONS = {
     "--impl": "The Raft to test: a Python file, FILE:CLASS, a Python module, a folder, a Go lab, a program, or "
-    "a name from raftkit's impls/ folder. Default: the Raft in the current folder, or raftkit's "
+    "a name from raftkit's impls/ folder. Default: the Raft in the current folder or project, or raftkit's "
     "reference implementation if there is none.",
     "--seed": "The random seed. The same seed repeats a run exactly. Default: random.",
     "--seeds": "Run every test with each of these seeds, such as 1..50 or 1,2,5.",
@@ -59,6 +59,22 @@ USUAL_LIMITS = {
     "--memory-limit": "1GiB",
 }
 """The defaults of ``Limits``, as a user writes them."""
+MOST_JOBS = 1024
+MOST_RUNS = 100_000_000
+XDIST_ALL_CORES = ("auto", "logical")
+"""The values of pytest-xdist's ``-n`` that ask for one worker for each core."""
+
+
+def parse_job_count(text: str) -> int | None:
+    """Return a number of processes, or None for one on each core."""
+    if text in XDIST_ALL_CORES:
+        return None
+    return whole_number("number of jobs", text, MOST_JOBS)
+
+
+def parse_run_count(text: str) -> int:
+    """Return a number of runs, such as ``1000`` or ``1,000``."""
+    return whole_number("number of runs", text.replace("_", "").replace(",", ""), MOST_RUNS)
 
 
 def run_options(limits: Limits, mode: RunMode) -> list[str]:

@@ -8,6 +8,7 @@ from raftkit.model import SECOND
 SEEDS_LIMIT = 100_000
 """More seeds than this in one run is a typing mistake."""
 SEED_BOUND = 2**63
+_MOST_DIGITS = 18
 _DRAWN_BOUND = 2**31
 """A drawn seed is small enough to be read aloud."""
 DRAWN_SEED = "RAFTKIT_DRAWN_SEED"
@@ -29,6 +30,13 @@ def draw_seed() -> int:
     if (fixed := os.environ.get(DRAWN_SEED, "")).isdecimal():
         return int(fixed)
     return int.from_bytes(os.urandom(8), "little") % _DRAWN_BOUND
+
+
+def whole_number(what: str, text: str, most: int, least: int = 1) -> int:
+    """Return a whole number between two bounds; ``what`` it is, a refusal says: ``number of jobs``."""
+    if not (text.isascii() and text.isdigit() and len(text) <= _MOST_DIGITS and least <= int(text) <= most):
+        raise ValueError(f"{text!r} is not a {what}: write a whole number from {least} to {most}")
+    return int(text)
 
 
 def parse_duration(text: str) -> float:

@@ -2,8 +2,7 @@
 
 import pytest
 
-from raftkit.course.name_filter import NO_LAB_DEMANDS, parse_keywords
-from raftkit.suite import PARTS, find_tests, suites_dir
+from raftkit.course.name_filter import parse_keywords
 
 NAMES = ["TestSnapshotBasic2D", "TestSnapshotInstallCrash2D", "TestFigure82C Figure 8", "TestPersist12C"]
 
@@ -31,11 +30,3 @@ def test_a_phrase_chooses_names(phrase: str, chosen: list[int]) -> None:
 def test_what_is_no_phrase_is_refused_with_an_example(phrase: str) -> None:
     with pytest.raises(ValueError, match="'Snapshot and not Crash'"):
         parse_keywords(phrase)
-
-
-def test_a_library_is_spared_what_only_the_lab_demands() -> None:
-    fits = parse_keywords(NO_LAB_DEMANDS)
-    tests = find_tests(PARTS, suites_dir=suites_dir())
-
-    left_out = [test.id for test in tests if not fits(f"{test.id} {test.title}")]
-    assert left_out == ["TestRPCBytes2B", "TestBackup2B", "TestCount2B", "TestFigure8Unreliable2C"]

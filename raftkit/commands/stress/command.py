@@ -7,6 +7,7 @@ from pathlib import Path
 
 import typer
 
+from raftkit.commands.following_tests import tests_beyond_the_lab
 from raftkit.commands.stress.failure_search import SuiteFailureSearch
 from raftkit.commands.stress.json_report import stress_report
 from raftkit.commands.stress.next_step import next_step
@@ -19,7 +20,7 @@ from raftkit.runner.explaining.examining_limits import EXAMINING_SECONDS, expect
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runner.setup.subject import implementation_name, scope_for
 from raftkit.runs.batch.finding_search import FindingSearch
-from raftkit.runs.batch.plan.offered_parts import lacking_part, offered_parts, tests_of_files, tests_of_parts
+from raftkit.runs.batch.plan.offered_parts import lacking_part, offered_parts
 from raftkit.runs.batch.plan.options import BatchOptions
 from raftkit.runs.batch.plan.second_runs import EXAMINING, FailureToExplain, choose_explained
 from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
@@ -37,6 +38,7 @@ from raftkit.runs.batch.workers.task import BatchTask, TaskWorker
 from raftkit.runs.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, TEST, ChaosOptions
 from raftkit.runs.past.examine_saved import find_unexamined
 from raftkit.runs.past.history import SavedRun
+from raftkit.runs.profiles import tests_in_profile
 from raftkit.runs.shown_build import go_lines, make_first_build
 from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.support.text import pluralize, sanitize_line
@@ -62,15 +64,15 @@ class StressCommand(BatchCommand):
         if self.chaos is None:
             # The tests come first: the user may have given the implementation's name as a test.
             named_tests = matching_tests(options.names, options.fits)
+            named_tests = tests_in_profile(named_tests, options.profile, options.names)
             version = load_implementation(
                 implementation_name(options.implementation, named_tests), scope_for(options.mode, named_tests)
             )
             make_first_build(locate(version.spec), options.mode)
-            if not options.names:
-                more = tests_of_parts(offered_parts(version.spec, options.mode)) + tests_of_files(
-                    version.spec
-                )
-                named_tests += [test for test in more if _fits(test, options.fits)]
+            if options.adds_extras:
+                default_tests = find_tests(options.names, suites_dir=suites_dir())
+                extras = tests_beyond_the_lab(version.spec, options.mode, default_tests)
+                named_tests += [test for test in extras if _fits(test, options.fits)]
             tests = _planned_tests(named_tests, version, options.mode)
         else:
             version = load_implementation(

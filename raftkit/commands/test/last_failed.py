@@ -126,7 +126,7 @@ def remember_failed(
 def _arguments(options: Options, implementation: str) -> list[str]:
     """Return the arguments that run all tests of this session again, with new seeds."""
     arguments = [*options.names, *options.filter_options]
-    if not arguments and not options.storms_last:
+    if not options.names and options.name_filter is None and not options.storms_last:
         arguments.append("--no-storm")
     arguments += ["--impl", implementation]
     if len(options.seeds) > 1:

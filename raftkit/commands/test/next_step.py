@@ -50,7 +50,7 @@ def _service_left_out(options: Options) -> str:
     from raftkit.runs.options import run_options
     from raftkit.support.paths import impls_dir
 
-    if options.names or not options.storms_last:
+    if options.names or KV in options.default_names or not options.storms_last:
         return ""
     try:
         named = name_for_tests(options.implementation, service=True)
@@ -68,10 +68,12 @@ def _storms_left_out(options: Options, implementation: str) -> str:
     from raftkit.runner.setup.left_out import runnable_tests
     from raftkit.runs.options import run_options
     from raftkit.runs.test_session.plan import storm_seeds
-    from raftkit.suite import PARTS, find_tests, part_named, suites_dir
+    from raftkit.suite import find_tests, part_named, suites_dir
     from raftkit.support.paths import impls_dir
 
-    parts = {"" if service_part(name) else part_named(name) for name in options.names or PARTS}
+    parts = {
+        "" if service_part(name) else part_named(name) for name in options.names or options.default_names
+    }
     if options.storms_last or options.name_filter is not None or STORM in map(str.lower, options.names):
         return ""
     if max(parts) < "2B":  # every storm builds on it, and reading the storms takes time

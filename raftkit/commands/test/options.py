@@ -7,8 +7,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from raftkit.course.name_filter import NameFilter
-from raftkit.model import Limits, RunMode
+from raftkit.model import Limits, Profile, RunMode
 from raftkit.runs.test_session.settings import Settings
+from raftkit.suite import PARTS
 from raftkit.support.paths import impls_dir, new_run_folder
 
 if TYPE_CHECKING:
@@ -21,12 +22,13 @@ class Options:
 
     Attributes:
         names: The arguments, which name tests, such as ["2A", "my.yaml"].
+        default_names: The tests to run without ``names``: those of the project's settings, or the lab's parts.
         storms_last: Whether the user wants all tests. Then the lab's come first, and the chaos tests (*storms* and
             named scenarios) run only if those pass.
         implementation: The value of ``--impl``, or None for the implementation in the current folder.
         jobs: The number of workers, or None to let raftkit choose.
-        name_filter: The condition of ``-k``, ``-run`` and ``--profile`` on a test's id and title.
-        filter_options: The options from which ``name_filter`` was made, for commands that raftkit suggests.
+        name_filter: The condition of ``-k`` and ``-run`` on a test's id and title.
+        filter_options: The options that give ``name_filter`` and ``profile``, for commands that raftkit suggests.
         max_failures: The number of failures after which no further test starts, or 0 for no limit.
         durations: How many of the slowest runs to list: 0 for all, and None for no list.
         repeat: The earlier failures that ``--last-failed`` or ``--watch`` runs again, in the place of ``seeds``.
@@ -34,6 +36,7 @@ class Options:
     """
 
     names: list[str]
+    default_names: list[str] = field(default_factory=lambda: list(PARTS))
     storms_last: bool = False
     implementation: str | None
     seeds: list[int]
@@ -44,6 +47,7 @@ class Options:
     junit: Path | None = None
     name_filter: NameFilter | None = None
     filter_options: tuple[str, ...] = ()
+    profile: Profile = Profile.LAB
     max_failures: int = 0
     durations: int | None = None
     check_determinism: bool = False

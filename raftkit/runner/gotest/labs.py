@@ -13,6 +13,7 @@ from raftkit.course.go.reader import WITHOUT_GO
 from raftkit.course.go.text import built_files, files_of_tests, source_files
 from raftkit.errors import ContractError
 from raftkit.runner.gotest.build import Package
+from raftkit.support.project import project_tops
 
 MAPREDUCE = ("mr", "mrapps", "mapreduce")
 WITHOUT_RAFT = ("kvsrv", "lock")
@@ -50,6 +51,17 @@ def find_package(spec: str, *, impls: Path, lab: str = "") -> Package:
             advice="`raftkit test` tests this package with raftkit's own suites" if is_raft else "",
         )
     return found
+
+
+def folder_with_lab() -> str:
+    """Return the current folder, or the top of its project if only that has a Go lab."""
+    here = Path.cwd()
+    if any(here.glob("*.go")):
+        return "."
+    tops = list(project_tops(here))
+    if not tops or here in tops or go_labs(here):
+        return "."
+    return next((os.path.relpath(top) for top in tops if go_labs(top)), ".")
 
 
 def names_a_lab(word: str) -> bool:

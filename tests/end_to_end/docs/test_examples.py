@@ -56,6 +56,7 @@ READ_BY = {
     "protocol.md": "worlds/program/test_program_labs.py",
     "python-student.md": "end_to_end/docs/test_guides.py",
     "seeds.md": "commands/stress/test_seeds_page.py",
+    "settings.md": "cli/test_project_settings.py",
     "suites.md": "suite/test_suite_schema.py",
     "teacher.md": "end_to_end/docs/test_guides.py",
     "tutorial.md": "end_to_end/docs/test_tutorial.py",

@@ -23,7 +23,7 @@ raftkit shrink: --test --impl --seed --for --jobs -j -p --output --out -o
 raftkit stress: --runs -n --seed --seeds --fail-fast --until-fail -x --jobs -j -p --isolate --fail-on-warnings
   --schedule --test-limit --cpu-limit --memory-limit --json --junit --quiet -q --verbose -v --for --loop -l --resume
   --dask --output --out -o --keep --archive -a --page --impl --apart --oracles --preempt --no-held-calls --replace-persister --race
-  --clock-factor --disk --log-level -k -run --sequential -s --total-limit
+  --clock-factor --disk --log-level -k -run --profile --sequential -s --total-limit
 raftkit chaos: --runs -n --seed --seeds --fail-fast --until-fail -x --jobs -j -p --isolate --fail-on-warnings --schedule
   --test-limit --cpu-limit --memory-limit --json --junit --quiet -q --verbose -v --for --loop -l --resume --dask
   --output --out -o --keep --archive -a --page --impl --apart --oracles --preempt --no-held-calls --replace-persister --race --clock-factor

@@ -4,7 +4,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from raftkit.course.name_filter import NameFilter
-from raftkit.model import USUAL_MODE, Limits, RunMode
+from raftkit.model import USUAL_MODE, Limits, Profile, RunMode
 from raftkit.runs.batch.plan.seeds import Seeds
 from raftkit.runs.batch.workers.cores_and_signals import cores
 
@@ -30,14 +30,17 @@ class BatchOptions:
         names: The command's arguments: tests, or with ``resume`` the batch.
         fits: Which of the named tests run.
         filter_options: The options that give ``fits``.
+        adds_extras: Whether the tests of the Raft's optional parts follow, as they do if the user names no tests.
         seed: The seed of each test's first run.
-        given: The long names of the options that stood on the command line.
+        given: The long names of the options that were typed, or come from the project's settings.
     """
 
     names: list[str] = field(default_factory=list)
     implementation: str | None = None
     fits: NameFilter | None = None
     filter_options: tuple[str, ...] = ()
+    profile: Profile = Profile.LAB
+    adds_extras: bool = False
     seed: int | None = None
     seeds: tuple[int, ...] = ()
     runs: int | None = None
