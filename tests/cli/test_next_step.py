@@ -18,6 +18,7 @@ from raftkit.commands.test.next_step import next_step as after_test
 from raftkit.commands.test.options import Options
 from raftkit.model import SECOND, USUAL_MODE, Clock, Limits, RunMode
 from raftkit.model.harshness import Harshness
+from raftkit.report.screen.folding import fit
 from raftkit.runner.gotest import Package
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runs.batch.plan.options import BatchOptions
@@ -27,6 +28,7 @@ from raftkit.runs.batch.plan.subjects import load_implementation, name_tests
 from raftkit.runs.chaos import ChaosOptions
 from raftkit.runs.gotest.preparation import planned_test
 from raftkit.suite import find_tests, suites_dir
+from raftkit.support.paths import impls_dir
 
 
 def command_of(line: str) -> str:
@@ -62,12 +64,32 @@ def test_after_test(changes: dict[str, Any], command: str) -> None:
     assert command_of(after_test(replace(options, **changes), "reference")) == command
 
 
+def after_batch(tested: list[str] | ChaosOptions, mode: RunMode = USUAL_MODE, impl: str = "reference") -> str:
+    """Return the command that follows 300 passed runs of `stress` with these names, or of `chaos`."""
+    if isinstance(tested, ChaosOptions):
+        tests = (chaos_test(tested),)
+    else:
+        tests = name_tests(find_tests(tested, suites_dir=suites_dir()))
+    versions = (load_implementation(impl),)
+    asked = BatchSpec(versions=versions, tests=tests, seeds=Seeds(), limits=Limits(), mode=mode)
+    return command_of(after_stress(asked, 300))
+
+
+def names_in(stress_command: str) -> list[str]:
+    return stress_command.removeprefix("stress ").partition(" --impl")[0].split()
+
+
+RACE = replace(USUAL_MODE, race=True)
+
+
 @pytest.mark.parametrize(
     ("tested", "mode", "command"),
     [
-        ([], USUAL_MODE, "chaos --impl reference --for 5m"),
-        (["2A", "TestBackup2B"], USUAL_MODE, "stress 2A TestBackup2B --impl reference --race --for 5m"),
-        (["2A"], replace(USUAL_MODE, race=True), "stress 2A --impl reference --race -n 1000"),
+        (["2A"], USUAL_MODE, "stress 2A --impl reference --race --for 5m"),
+        (["2A"], RACE, "stress 2A --impl reference --race -n 1000"),
+        (["storm::TestMinorityStorm"], RACE, "stress TestMinorityStorm --impl reference --race -n 3000"),
+        (["storm::TestCrashStorm"], RACE, "chaos --service plain --impl reference --for 5m"),
+        (["storm"], replace(RACE, isolate=True), "chaos --impl reference --isolate --for 5m"),
         (ChaosOptions(), USUAL_MODE, "explore --impl reference"),
         (ChaosOptions(), replace(USUAL_MODE, isolate=True), "chaos --impl reference --isolate -n 3000"),
         (ChaosOptions(without=("crash",)), USUAL_MODE, "chaos --without crash --impl reference -n 3000"),
@@ -75,13 +97,36 @@ def test_after_test(changes: dict[str, Any], command: str) -> None:
 )
 def test_after_stress_and_chaos(tested: list[str] | ChaosOptions, mode: RunMode, command: str) -> None:
     """No command needs a part that was not tested, and none drops the isolation."""
-    if isinstance(tested, ChaosOptions):
-        tests = (chaos_test(tested),)
-    else:
-        tests = name_tests(find_tests(tested, suites_dir=suites_dir()))
-    versions = (load_implementation("reference"),)
-    asked = BatchSpec(versions=versions, tests=tests, seeds=Seeds(), limits=Limits(), mode=mode)
-    assert command_of(after_stress(asked, 300)) == command
+    assert after_batch(tested, mode) == command
+
+
+def test_the_named_scenarios_follow_the_storms() -> None:
+    names = names_in(after_batch(["2C", "storm"]))
+    assert "TestOldRepliesChaos" in names
+    assert [name for name in names if "Storm" in name or "Snapshot" in name] == []
+
+
+@pytest.mark.nightly
+def test_no_chaos_test_is_suggested_that_the_raft_cannot_run(tmp_path: Path) -> None:
+    raft = tmp_path / "raft.py"
+    raft.write_text((impls_dir() / "reference/raft.py").read_text() + "# raftkit:missing saving\n")
+    names = names_in(after_batch(["TestUnreliableAgree2C"], impl=str(raft)))
+    assert names == names_in(after_batch(["2B"]))
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize(
+    ("part", "last_step"), [("2B", "stress"), ("2C", "chaos --service plain --impl"), ("2D", "chaos --impl")]
+)
+def test_the_steps_after_stress_form_a_chain(part: str, last_step: str) -> None:
+    chaos_tests = after_batch([part])
+    races = after_batch(names_in(chaos_tests))
+    assert set(races.split()) == {*chaos_tests.split(), "--race"}
+    assert len(fit(f"next, look for data races: raftkit {races}", 80).splitlines()) <= 10
+
+    last = after_batch(names_in(races), RACE)
+    assert last.startswith(last_step)
+    assert (" -n " in last) == (last_step == "stress")
 
 
 @pytest.mark.parametrize(
