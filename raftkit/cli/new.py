@@ -2,12 +2,13 @@
 
 import os
 import shlex
-import shutil
+from contextlib import chdir
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
+from raftkit.commands import new_folder
 from raftkit.commands.tutorial import write_python_tutorial_lab, write_tutorial_lab
 from raftkit.report.screen.terminal import print_text
 from raftkit.support.exit_codes import Exit
@@ -59,80 +60,68 @@ def new(
         raise typer.BadParameter(_GO_SERVICE if go else _SERVICE_ON_ADAPTER, param_hint="--kv")
     if tutorial and (kv or adapter):
         raise typer.BadParameter("it cannot be combined with --kv or --adapter", param_hint="--tutorial")
-    if adapter and not go and folder.is_dir() and any(folder.iterdir()):
+    if adapter and not go and _has_files(folder):
         from raftkit.cli.app_adapter import add_adapter  # slow to import
 
         return add_adapter(folder)
     target = folder / "kv.py" if kv else folder
-    if os.path.lexists(target) and (not target.is_dir() or any(target.iterdir())):
+    if os.path.lexists(target) and (not target.is_dir() or _has_files(target)):
         raise typer.BadParameter(
             f"{target} already exists, and raftkit does not overwrite it", param_hint="DIR"
         )
     try:
         if kv:
-            _copy_service(target)
+            new_folder.write_service(target)
         elif tutorial and python:
             write_python_tutorial_lab(folder)
         elif tutorial:
             write_tutorial_lab(folder)
         elif adapter:
-            _copy_skeleton("skeleton_adapter_go" if go else "skeleton_adapter", folder)
+            new_folder.write_example_adapter(folder, go=go)
         elif go:
-            _copy_go(folder)
+            new_folder.write_go_project(folder)
         else:
-            _copy_skeleton("skeleton", folder)
+            new_folder.write_python_project(folder)
     except OSError as error:
         raise typer.BadParameter(f"{folder} cannot be made: {error.strerror}", param_hint="DIR") from None
-    if tutorial:
-        language, page = ("Python", "tutorial") if python else ("Go", "go-tutorial")
-        print_text(f"made {folder}/, a {language} lab with one bug")
-        print_text("next:")
-        print_text(f"  cd {shlex.quote(str(folder))}")
-        print_text(f"  raftkit docs {page}")
-    else:
-        _print_next_steps(folder, target, go=go, adapter=adapter, kv=kv)
-    return Exit.PASSED
 
-
-def _print_next_steps(folder: Path, target: Path, *, go: bool, adapter: bool, kv: bool) -> None:
     if kv:
         print_text(f"made {target}")
         print_text("next, see the first test fail, and why:")
         print_text(f"  raftkit test TestBasic3A --impl {shlex.quote(str(folder))}")
-        return
+    elif tutorial:
+        language, page = ("Python", "tutorial") if python else ("Go", "go-tutorial")
+        print_text(f"made {folder}/, a {language} lab with one bug")
+        _print_next_step("next:", folder, f"raftkit docs {page}")
+    elif adapter:
+        _print_files(folder)
+        _print_next_step("next:", folder, "raftkit test")
+        print_text(f"then replace the example Raft with yours, as raft.{'go' if go else 'py'} explains")
+    else:
+        _print_files(folder)
+        first_part = "3A" if go else "2A"
+        _print_next_step("next, see why the first tests fail:", folder, f"raftkit test {first_part}")
+        print_text("to test on GitHub, fill in RAFTKIT_URL in .github/workflows/test.yml")
+    return Exit.PASSED
+
+
+def _has_files(folder: Path) -> bool:
+    """Whether this is a folder with something in it. A fresh clone of an empty repository counts as empty."""
+    return folder.is_dir() and any(entry.name != ".git" for entry in folder.iterdir())
+
+
+def _print_files(folder: Path) -> None:
     print_text(f"made {folder}/")
     for path in sorted(folder.rglob("*")):
-        if path.is_file():
-            print_text(f"  {path.relative_to(folder)}")
-    if adapter:
-        print_text("next:")
-        print_text(f"  raftkit test --profile library --impl {shlex.quote(str(folder))}")
-        print_text(f"then replace the example Raft with yours, as raft.{'go' if go else 'py'} explains")
-        return
-    print_text("next, see what is tested, and why the first tests fail:")
-    print_text("  raftkit suites")
-    print_text(f"  raftkit test {'3A' if go else '2A'} --impl {shlex.quote(str(folder))}")
+        name = path.relative_to(folder)
+        if path.is_file() and name.parts[0] != ".git":
+            print_text(f"  {name}")
 
 
-def _copy_skeleton(name: str, folder: Path) -> None:
-    from raftkit.support.paths import impls_dir
-
-    ignored = shutil.ignore_patterns("__pycache__", "*.pyc")
-    shutil.copytree(impls_dir() / name, folder, dirs_exist_ok=True, ignore=ignored)
-
-
-def _copy_service(file: Path) -> None:
-    from raftkit.support.paths import impls_dir
-
-    file.parent.mkdir(parents=True, exist_ok=True)
-    shutil.copyfile(impls_dir() / "skeleton_kv" / file.name, file)
-
-
-def _copy_go(folder: Path) -> None:
-    """The lab's module in the course's layout of 2026, with a skeleton in the place of its Raft."""
-    from raftkit.support.paths import impls_dir
-
-    source = folder / "src"
-    solutions = shutil.ignore_patterns("raft1", "kv*", "service.go")
-    shutil.copytree(impls_dir() / "go" / "2025" / "src", source, ignore=solutions)
-    shutil.copytree(impls_dir() / "skeleton_go", source / "raft1")
+def _print_next_step(heading: str, folder: Path, command: str) -> None:
+    print_text(heading)
+    if not folder.samefile("."):
+        print_text(f"  cd {shlex.quote(str(folder))}")
+    # If raftkit is not on PATH, the command is printed with its path, which must be valid after the `cd`.
+    with chdir(folder):
+        print_text(f"  {command}")

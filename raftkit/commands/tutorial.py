@@ -3,6 +3,7 @@
 import shutil
 from pathlib import Path
 
+from raftkit.commands.new_folder import write_settings
 from raftkit.support.paths import impls_dir
 
 _PYTHON_EDITS = (
@@ -48,6 +49,7 @@ def write_python_tutorial_lab(folder: Path) -> None:
     folder.mkdir(parents=True, exist_ok=True)
     shutil.copyfile(impls_dir() / "reference/raft.py", folder / "raft.py")
     _edit(folder / "raft.py", _PYTHON_EDITS)
+    write_settings(folder, impl="raft.py")
 
 
 def write_tutorial_lab(folder: Path) -> None:
@@ -56,6 +58,7 @@ def write_tutorial_lab(folder: Path) -> None:
     # With the course's older line, a Go on PATH could be chosen for its timers, and other seeds would fail.
     (folder / "src/go.mod").write_text("module 6.824\n\ngo 1.23\n", "utf-8")
     _edit(folder / "src/raft/replication.go", _GO_EDITS)
+    write_settings(folder, impl="src/raft")
 
 
 def _edit(file: Path, edits: tuple[tuple[str, str], ...]) -> None:

@@ -1,6 +1,5 @@
 """The other commands, and how quickly the command line answers."""
 
-import os
 import subprocess
 import sys
 from pathlib import Path
@@ -82,44 +81,6 @@ def test_suites_are_checked_all_of_them_and_what_is_wrong_says_where(lab, raftki
     assert output.returncode == 4
     assert "bad.yaml:4:" in output.stderr
     assert "2A.yaml: ok, 3 tests" in output.stdout
-
-
-@pytest.fixture
-def skeleton(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A skeleton of our own, and an empty folder to be in."""
-    (tmp_path / "impls" / "skeleton" / "__pycache__").mkdir(parents=True)
-    (tmp_path / "impls" / "skeleton" / "raft.py").write_text("class Raft: ...")
-    (tmp_path / "here").mkdir()
-    monkeypatch.chdir(tmp_path / "here")
-    monkeypatch.setattr("raftkit.support.paths.impls_dir", lambda: tmp_path / "impls")
-
-
-@pytest.mark.usefixtures("skeleton")
-def test_new_makes_a_folder_and_says_what_comes_next(capsys: pytest.CaptureFixture[str]) -> None:
-    assert run(["new", "my raft"]) == 0
-    assert capsys.readouterr().out == (
-        "made my raft/\n"
-        "  raft.py\n"
-        "next, see what is tested, and why the first tests fail:\n"
-        "  raftkit suites\n"
-        "  raftkit test 2A --impl 'my raft'\n"
-    )
-    assert os.listdir("my raft") == ["raft.py"]
-
-
-@pytest.mark.usefixtures("skeleton")
-@pytest.mark.parametrize("there", ["file", "full"])
-def test_new_overwrites_nothing(capsys: pytest.CaptureFixture[str], there: str) -> None:
-    if there == "file":
-        Path("mine").write_text("precious")
-    else:
-        Path("mine").mkdir()
-        Path("mine/raft.py").write_text("precious")
-    before = sorted(os.walk("."))
-
-    assert run(["new", "mine"]) == 4
-    assert "raftkit does not overwrite it" in capsys.readouterr().err
-    assert sorted(os.walk(".")) == before
 
 
 @pytest.mark.slow

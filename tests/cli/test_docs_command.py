@@ -109,5 +109,5 @@ def test_an_unknown_section_opens_its_page(capsys: pytest.CaptureFixture[str]) -
 
 @pytest.mark.slow
 def test_an_example_is_printed_as_it_is(capsys: pytest.CaptureFixture[str]) -> None:
-    assert shown(capsys, "examples/test.yml") == (ROOT / "docs/examples/test.yml").read_text()
+    assert shown(capsys, "examples/test-go.yml") == (ROOT / "docs/examples/test-go.yml").read_text()
     assert run(["docs", "examples/../../LICENSE"]) == 4

@@ -38,7 +38,7 @@ def test_comments_and_bare_brackets_are_found():
 def test_the_command_after_new_can_be_pasted_at_any_width(options, tmp_path, capsys):
     folder = str(tmp_path / "distributed systems, autumn term")
     assert run(["new", *options, folder]) == 0
-    (line,) = [each for each in capsys.readouterr().out.splitlines() if "--impl" in each]
+    (line,) = [each for each in capsys.readouterr().out.splitlines() if shlex.quote(folder) in each]
     for width in range(40, 130):
         (command,) = fit(line, width).replace("\\\n", "").splitlines()
-        assert shlex.split(command)[-2:] == ["--impl", folder]
+        assert shlex.split(command)[-1] == folder

@@ -107,7 +107,7 @@ def test_a_service_is_added_to_a_raft_and_never_overwritten(
 ) -> None:
     assert run(["new", str(tmp_path)]) == 0
     assert run(["new", "--kv", str(tmp_path)]) == 0
-    assert sorted(file.name for file in tmp_path.iterdir()) == ["kv.py", "raft.py"]
+    assert sorted(file.name for file in tmp_path.glob("*.py")) == ["kv.py", "raft.py"]
     for more, said in (([], "already exists"), (["--go"], "kvraft1"), (["--adapter"], "first")):
         assert run(["new", "--kv", *more, str(tmp_path)]) != 0
         assert said in capsys.readouterr().err

@@ -60,6 +60,14 @@ def test_a_service_finds_the_raft_in_the_package_also_when_it_is_isolated(instal
     assert done.returncode == 0, done.stdout + done.stderr
 
 
+@pytest.mark.nightly
+@pytest.mark.parametrize("language", ["--python", "--go"])
+def test_a_new_project_has_its_hidden_files(installed, tmp_path, language):
+    assert raftkit(installed, tmp_path, "new", language, ".").returncode == 0
+    assert (tmp_path / ".gitignore").is_file()
+    assert (tmp_path / ".github/workflows/test.yml").is_file()
+
+
 def test_every_link_of_the_installed_manual_leads_to_a_file(installed):
     """A link to ``tests/`` or ``bench/`` works in a checkout, but those folders are not installed."""
     targets = []
