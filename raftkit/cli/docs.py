@@ -25,7 +25,7 @@ def docs(
         typer.Argument(
             metavar="PAGE",
             autocompletion=complete_pages,
-            help="A page such as go, a section such as go#editions, or a file such as examples/test.yml. "
+            help="A page such as go, a section such as go#editions, or a file such as examples/grade.yml. "
             "Default: list the pages.",
         ),
     ] = "",
