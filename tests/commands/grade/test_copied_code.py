@@ -13,11 +13,12 @@ import pytest
 from grade_fakes import FakePool, graded, hand_in_texts
 from small_course import make_course, write
 
+from raftkit.cli.commands import run
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions import shipped_solutions, similar_structures
 from raftkit.commands.grade.submissions.code_structure import structure_of
 from raftkit.commands.grade.submissions.delivery import read_delivery
-from raftkit.commands.grade.submissions.same_code import same_code
+from raftkit.commands.grade.submissions.same_code import same_code, unchanged_handouts
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission, prepare
 from raftkit.commands.grade.submissions.syntax_errors import first_syntax_error
 from raftkit.course.go.text import built_files, without_comments
@@ -327,3 +328,10 @@ def test_a_large_ring_is_named_whole_and_starter_code_is_not() -> None:
     pairs = list(index.alike())
     assert {int(key) for pair in pairs for key in pair.keys} == set(range(0, 150, 3))
     assert len(pairs) <= 50 * similar_structures.CANDIDATES
+
+
+@pytest.mark.parametrize("language", ["--python", "--go"])
+def test_an_untouched_project_of_raftkit_new_needs_no_decision(tmp_path: Path, language: str) -> None:
+    assert run(["new", language, str(tmp_path / "in/a")]) == 0
+    (tmp_path / "rubric.yaml").write_text("title: Raft\nseeds: 1\nparts: {2A: 1}\n")
+    assert unchanged_handouts(laid_out(tmp_path), load_rubric(tmp_path / "rubric.yaml")) == {"a"}
