@@ -387,7 +387,7 @@ def test_only_the_course_knows_an_editions_folders_and_how_go_declares() -> None
     wrong = [
         f"{_name(path)}:{node.lineno}"
         for path in FILES
-        if _room(path) != "course" and _name(path) != "cli/new.py"
+        if _room(path) != "course" and _name(path) != "commands/new_folder.py"
         for node in nodes_of(path)
         if isinstance(node, ast.Constant) and isinstance(node.value, str) and known.search(node.value)
     ]
