@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.commands.test.default_scenarios import DEFAULT_SCENARIOS
+from raftkit.commands.default_scenarios import DEFAULT_SCENARIOS
 from raftkit.commands.test.next_step import next_step
 from raftkit.commands.test.options import Options
 from raftkit.model import USUAL_MODE, Limits

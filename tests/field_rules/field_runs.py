@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
-from raftkit.commands.test.default_scenarios import DEFAULT_SCENARIOS, DEFAULT_STORMS
+from raftkit.commands.default_scenarios import DEFAULT_SCENARIOS, DEFAULT_STORMS
 from raftkit.contract import locate
 from raftkit.field_rules.check import FieldCheck, check_fields
 from raftkit.field_rules.recording.history import History

@@ -14,8 +14,8 @@ second keeps those names, and no step after ``chaos`` leads back to ``stress``.
 
 from dataclasses import replace
 
+from raftkit.commands.default_scenarios import DEFAULT_SCENARIOS
 from raftkit.commands.fitting_chaos_tests import fitting_chaos_tests
-from raftkit.commands.test.default_scenarios import DEFAULT_SCENARIOS
 from raftkit.contract import Edition, Location, locate
 from raftkit.contract.languages import Ability
 from raftkit.errors import RaftkitError

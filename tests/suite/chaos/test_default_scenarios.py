@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.commands.test.default_scenarios import DEFAULT_SCENARIOS
+from raftkit.commands.default_scenarios import DEFAULT_SCENARIOS
 from raftkit.model import USUAL_MODE, Limits, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
