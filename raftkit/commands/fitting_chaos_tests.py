@@ -2,17 +2,37 @@
 
 from collections.abc import Sequence
 
+from raftkit.model import RunMode, comes_last
 from raftkit.suite import PARTS, Test
 
 
 def fitting_chaos_tests(candidates: Sequence[Test], tested: Sequence[Test]) -> list[Test]:
-    """Return the storms and named scenarios that need no later part of the lab than one among ``tested``.
+    """Return the candidates that are not among ``tested``, and need no later part of the lab than those do.
 
-    Each part builds on those before it, so a test of 2C stands for 2A and 2B, too. Other suites stand for no part.
+    Each part builds on those before it, so a test of 2C stands for 2A and 2B, too.
     """
-    tested_parts = [test.part for test in tested if test.part in PARTS]
-    last_part = max(tested_parts, default="")
-    return [test for test in candidates if _needed_part(test) <= last_part]
+    last_part = max(map(_shown_part, tested), default="")
+    tested_keys = {(test.suite, test.id) for test in tested}
+    new_tests = [test for test in candidates if (test.suite, test.id) not in tested_keys]
+    return [test for test in new_tests if _needed_part(test) <= last_part]
+
+
+def tests_beyond_the_lab(implementation: str, mode: RunMode, tested: Sequence[Test]) -> list[Test]:
+    """Return the fitting tests of what the implementation offers beyond the lab, such as reads or files of its own."""
+    if not any(map(_shown_part, tested)):
+        return []  # none would fit, and asking the implementation takes a run
+    from raftkit.runs.batch.plan import offered_parts as offers  # slow to import
+
+    parts = offers.offered_parts(implementation, mode)
+    return fitting_chaos_tests(offers.tests_of_parts(parts) + offers.tests_of_files(implementation), tested)
+
+
+def _shown_part(test: Test) -> str:
+    """Return the last part of the lab that a Raft has if it passes a test; empty if the test does not tell."""
+    if test.part in PARTS:
+        return test.part
+    is_chaos_test = comes_last(test.part, test.id) and not test.clerks
+    return _needed_part(test) if is_chaos_test else ""
 
 
 def _needed_part(test: Test) -> str:

@@ -87,9 +87,9 @@ RACE = replace(USUAL_MODE, race=True)
     [
         (["2A"], USUAL_MODE, "stress 2A --impl reference --race --for 5m"),
         (["2A"], RACE, "stress 2A --impl reference --race -n 1000"),
-        (["storm::TestMinorityStorm"], RACE, "stress TestMinorityStorm --impl reference --race -n 3000"),
-        (["storm::TestCrashStorm"], RACE, "chaos --service plain --impl reference --for 5m"),
-        (["storm"], replace(RACE, isolate=True), "chaos --impl reference --isolate --for 5m"),
+        (["TestOldVotesChaos"], RACE, "stress TestOldVotesChaos --impl reference --race -n 3000"),
+        (["TestCrashWhileVotingChaos"], RACE, "chaos --service plain --impl reference --for 5m"),
+        (["TestTwoSnapshotsChaos"], replace(RACE, isolate=True), "chaos --impl reference --isolate --for 5m"),
         (ChaosOptions(), USUAL_MODE, "explore --impl reference"),
         (ChaosOptions(), replace(USUAL_MODE, isolate=True), "chaos --impl reference --isolate -n 3000"),
         (ChaosOptions(without=("crash",)), USUAL_MODE, "chaos --without crash --impl reference -n 3000"),
@@ -100,10 +100,11 @@ def test_after_stress_and_chaos(tested: list[str] | ChaosOptions, mode: RunMode,
     assert after_batch(tested, mode) == command
 
 
-def test_the_named_scenarios_follow_the_storms() -> None:
-    names = names_in(after_batch(["2C", "storm"]))
+@pytest.mark.parametrize("tested", [["2C", "storm"], ["storm"]])
+def test_the_named_scenarios_follow_the_storms(tested: list[str]) -> None:
+    names = names_in(after_batch(tested))
     assert "TestOldRepliesChaos" in names
-    assert [name for name in names if "Storm" in name or "Snapshot" in name] == []
+    assert [name for name in names if "Storm" in name] == []
 
 
 @pytest.mark.nightly

@@ -29,8 +29,9 @@ def candidates() -> list[Test]:
         (["2A", "2B"], "2B"),
         (["TestPersist12C"], "2C"),
         (["2D"], "2D"),
-        (["2B", "storm"], "2B"),
-        (["storm"], ""),
+        (["2A", "TestOldVotesChaos"], "2B"),
+        (["2B", "TestOldSnapshotStorm"], "2D"),
+        (["kv"], ""),
     ],
 )
 def test_the_last_tested_part_decides(candidates: list[Test], names: list[str], last_part: str) -> None:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import typer
 
-from raftkit.commands.following_tests import tests_beyond_the_lab
+from raftkit.commands.fitting_chaos_tests import tests_beyond_the_lab
 from raftkit.commands.stress.failure_search import SuiteFailureSearch
 from raftkit.commands.stress.json_report import stress_report
 from raftkit.commands.stress.next_step import next_step

@@ -8,7 +8,7 @@ The steps are ordered by the bugs of the zoo that they find and the lab's tests 
 4. more seeds.
 
 Only the last command is known, so each suggested command must itself show that the steps before it are done. Otherwise
-the suggestions would go in circles. The first step names no part of the lab, so no chaos test fits it afterwards. The
+the suggestions would go in circles. Named scenarios without a part of the lab stand for the first step. The
 second keeps those names, and no step after ``chaos`` leads back to ``stress``.
 """
 
@@ -19,7 +19,7 @@ from raftkit.commands.fitting_chaos_tests import fitting_chaos_tests
 from raftkit.contract import Edition, Location, locate
 from raftkit.contract.languages import Ability
 from raftkit.errors import RaftkitError
-from raftkit.model import STORM, SWARM, Limits
+from raftkit.model import CHAOS, STORM, SWARM, Limits
 from raftkit.report.reported_result import A_WHILE, next_line
 from raftkit.runner.setup.go_lab import edition_for
 from raftkit.runner.setup.left_out import can_seek_races, runnable_tests
@@ -27,7 +27,7 @@ from raftkit.runs.batch.plan.spec import BatchSpec
 from raftkit.runs.batch.plan.subjects import name_tests, selection_of
 from raftkit.runs.chaos import ChaosOptions
 from raftkit.runs.options import run_options
-from raftkit.suite import Test, find_tests, suites_dir
+from raftkit.suite import PARTS, Test, find_tests, suites_dir
 
 LEAST_SEEDS = 100
 """After 3 seeds, "ten times as many" would still miss most bugs that show in one run of 50."""
@@ -86,11 +86,13 @@ def _after_chaos(spec: BatchSpec, location: Location, chaos: ChaosOptions, more_
 
 def _chaos_tests_left(tested: list[Test], edition: Edition) -> list[Test]:
     """Return the storms and named scenarios that fit the tested parts of the lab, and were not tested."""
+    parts = {test.part for test in tested}
+    if CHAOS in parts and parts.isdisjoint(PARTS):
+        return []  # this is the form of the command that suggests them
     # The other named scenarios may fail a Raft for more than the lab asks.
     candidates = find_tests([STORM, SWARM, *DEFAULT_SCENARIOS], suites_dir=suites_dir())
     runnable, _ = runnable_tests(edition, fitting_chaos_tests(candidates, tested))
-    tested_ids = {test.id for test in tested}
-    return [test for test in runnable if test.id not in tested_ids]
+    return runnable
 
 
 def _random_scenarios_for(tested: list[Test]) -> ChaosOptions | None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from raftkit.commands.fitting_chaos_tests import fitting_chaos_tests
 from raftkit.course.names import service_part
 from raftkit.model import KV, STORM, Clock
 from raftkit.report.reported_result import A_WHILE, next_line
@@ -12,7 +13,6 @@ from raftkit.support.option_values import seeds_text
 
 if TYPE_CHECKING:
     from raftkit.commands.test.options import Options
-    from raftkit.suite import Test
 
 
 def next_step(options: Options, implementation: str) -> str:
@@ -80,7 +80,8 @@ def _storms_left_out(options: Options, implementation: str) -> str:
         return ""
     storms = find_tests([STORM], suites_dir=suites_dir())
     possible, _ = runnable_tests(edition_of(locate(implementation, impls=impls_dir())), storms)
-    fitting = [test.id for test in possible if _builds_on(test) <= max(parts)]
+    last_part = find_tests([max(parts)], suites_dir=suites_dir())
+    fitting = [test.id for test in fitting_chaos_tests(possible, last_part)]
     if not fitting:
         return ""
     command = [
@@ -89,10 +90,3 @@ def _storms_left_out(options: Options, implementation: str) -> str:
         *run_options(options.limits, options.mode),
     ]
     return next_line("run the chaos tests", command)
-
-
-def _builds_on(test: Test) -> str:
-    """The part of the lab that a storm takes for granted."""
-    if test.takes_snapshots:
-        return "2D"
-    return "2C" if "crash" in test.step_names else "2B"
