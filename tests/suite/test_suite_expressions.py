@@ -260,3 +260,20 @@ def test_one_seed_one_text() -> None:
 def test_values_are_shown_as_people_write_them(found: Value, shown: str) -> None:
     """In failures and in warnings."""
     assert show(found) == shown
+
+
+@pytest.mark.parametrize(
+    ("ns", "text"),
+    [
+        (0, "0 ms"),
+        (999, "999 ns"),
+        (50_000, "50 us"),
+        (1_500_000_000, "1500 ms"),
+        (20_000_000_000, "20 s"),
+        (759_599_000, "759.599 ms"),
+        (-759_599_338, "-759.599338 ms"),
+        (2_000_000_001, "2.000000001 s"),
+    ],
+)
+def test_a_measured_time_is_shown_exactly_in_a_readable_unit(ns, text):
+    assert str(Duration(ns)) == text

@@ -1,6 +1,7 @@
 """What an expression can be worth: kinds for the check before a run, values while it runs."""
 
 from collections.abc import Sequence
+from decimal import Decimal
 from enum import StrEnum
 from fractions import Fraction
 from typing import TypeAlias
@@ -33,10 +34,15 @@ class Duration(msgspec.Struct, frozen=True, order=True):
     ns: int
 
     def __str__(self) -> str:
+        if not self.ns:
+            return "0 ms"
+        if self.ns % MS == 0 and self.ns % SECOND != 0:
+            return f"{self.ns // MS} ms"  # as suites write it: 1500 ms
         for unit, name in ((SECOND, "s"), (MS, "ms"), (US, "us")):
-            if self.ns and self.ns % unit == 0:
-                return f"{self.ns // unit} {name}"
-        return f"{self.ns} ns" if self.ns else "0 ms"
+            if abs(self.ns) >= unit:
+                # It is not rounded, or a message could say that 100 ms is more than 100 ms.
+                return f"{Decimal(self.ns) / unit:f} {name}"
+        return f"{self.ns} ns"
 
 
 class Percentage(msgspec.Struct, frozen=True, order=True):
