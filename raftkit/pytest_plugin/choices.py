@@ -20,11 +20,13 @@ class SharedChoices:
 
     Attributes:
         seeds: The seeds with which every test is collected.
+        runs_pinned_seeds: Whether tests also get their pinned seeds: the user has chosen none.
         failed_seeds: The earlier failures, if this session repeats them. Their items must get their old names.
         folder: The absolute path of the session's folder.
     """
 
     seeds: list[int]
+    runs_pinned_seeds: bool
     failed_seeds: FailedSeeds
     folder: str
 
@@ -36,6 +38,7 @@ def make_choices(config: pytest.Config) -> SharedChoices:
         pytest.UsageError: ``--seed`` or ``--seeds`` has a wrong value.
     """
     seeds = given_seeds(config)
+    runs_pinned_seeds = not seeds
     failed_seeds: FailedSeeds = {}
     if not seeds and _repeats_failures(config):
         failed_seeds = load_failed_seeds(config)
@@ -46,9 +49,13 @@ def make_choices(config: pytest.Config) -> SharedChoices:
         seeds = [draw_seed()]
 
     folder = config.invocation_params.dir / new_run_folder(seeds[0])
-    return SharedChoices(seeds=seeds, failed_seeds=failed_seeds, folder=str(folder))
+    return SharedChoices(
+        seeds=seeds, runs_pinned_seeds=runs_pinned_seeds, failed_seeds=failed_seeds, folder=str(folder)
+    )
 
 
 def _repeats_failures(config: pytest.Config) -> bool:
     """Whether ``--last-failed``, ``--failed-first`` or ``--stepwise`` is given."""
-    return any(config.getoption(name, False) for name in ("lf", "failedfirst", "stepwise"))
+    # `--sw-skip` and `--sw-reset` imply `--stepwise`, but pytest may set that only after raftkit has chosen its seeds.
+    names = ("lf", "failedfirst", "stepwise", "stepwise_skip", "stepwise_reset")
+    return any(config.getoption(name, False) for name in names)

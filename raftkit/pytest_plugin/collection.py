@@ -75,6 +75,8 @@ class SuiteFile(pytest.File):
         choices = choices_of(self.config)
 
         has_seed_in_name = dict.fromkeys(choices.seeds, len(choices.seeds) > 1)
+        pinned = test.seeds if choices.runs_pinned_seeds else ()
+        has_seed_in_name |= dict.fromkeys(pinned, True)
         # pytest selects a failed item by its old name, whether that was `TestX` or `TestX[7]`.
         seeds_by_old_name = choices.failed_seeds.get(key_of_test(self.config, suite, test.id), {})
         for old_name, seed in seeds_by_old_name.items():
@@ -82,7 +84,13 @@ class SuiteFile(pytest.File):
 
         for seed in has_seed_in_name:
             yield SessionRun.of(
-                test, suite=suite, seed=seed, has_seed_in_name=has_seed_in_name[seed], storms_last=False
+                test,
+                suite=suite,
+                seed=seed,
+                has_seed_in_name=has_seed_in_name[seed],
+                storms_last=False,
+                # Under its old name `TestX`, a failure is collected again only if its seed stays remembered.
+                is_pinned=seed in pinned and has_seed_in_name[seed],
             )
 
     def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException]) -> Any:  # type: ignore[override]
@@ -112,8 +120,9 @@ def _plan_of_items(config: pytest.Config, items: list[SuiteItem]) -> SessionPlan
     runs = [item.run for item in items]
     choices = choices_of(config)
     seeds = choices.seeds
-    if choices.failed_seeds:
-        # It depends on pytest's selection which of the failures are repeated, and so which seeds are used.
+    has_only_pinned_runs = bool(runs) and all(run.is_pinned for run in runs)
+    if choices.failed_seeds or has_only_pinned_runs:
+        # It depends on pytest's selection which seeds are used.
         seeds = sorted({run.seed for run in runs})
     return SessionPlan.of(runs, seeds)
 

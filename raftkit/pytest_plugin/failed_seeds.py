@@ -73,7 +73,8 @@ def update_failed_seeds(config: pytest.Config, results: Iterable[tuple[SessionRu
         key = key_of_test(config, run.suite, run.test)
         seeds_by_name = failed_seeds.pop(key, {})
         seeds_by_name.pop(run.name, None)
-        if not result.verdict.is_fine:
+        # A pinned run is collected again anyway. If its seed were remembered, all other tests would get it too.
+        if not (result.verdict.is_fine or run.is_pinned):
             seeds_by_name[run.name] = run.seed
         if seeds_by_name:
             failed_seeds[key] = seeds_by_name

@@ -69,13 +69,12 @@ def print_summary(terminal_reporter: Any, results: SessionResults) -> None:
     from raftkit.report.checks.remarks import RemarksTold
     from raftkit.report.checks.unchecked import UncheckedSummary
     from raftkit.report.screen.console import last_line, table
-    from raftkit.support.option_values import seeds_phrase
 
     plan = results.ledger.plan
     run_results = results.ledger.results
     ending = results.outcome.ending
     verdict_line = last_line(
-        ending, run_results, results.settings.title, seeds_phrase(plan.seeds), results.outcome.wall_seconds
+        ending, run_results, results.settings.title, plan.seeds_phrase, results.outcome.wall_seconds
     )
 
     lines = table(run_results, plan.runs_by_part(), ending)

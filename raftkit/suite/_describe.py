@@ -6,6 +6,7 @@ from raftkit.oracles import describe_fact, describe_oracle
 from raftkit.suite._loader import LISTED_SEED
 from raftkit.suite._model import Test
 from raftkit.suite._step import Step
+from raftkit.support.option_values import seeds_phrase
 from raftkit.support.text import pluralize
 
 MAX_LINES = 2_000
@@ -62,6 +63,8 @@ def _cluster(test: Test) -> str:
         parts.append(f"the order of threads is random only for the first {test.deviations} choices")
     if not test.delays:
         parts.append("no delays")
+    if test.seeds:
+        parts.append(f"pinned {seeds_phrase(list(test.seeds))}")
     if test.source:
         parts.append(test.source)
     return ", ".join(parts)

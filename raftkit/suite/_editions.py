@@ -21,4 +21,8 @@ def with_changes(test: YamlNode, changes: YamlNode) -> Mapping:
     assert isinstance(test, Mapping)  # it has been read
     if not isinstance(changes, Mapping):
         raise changes.place.error(f"expected the fields of a test that differ, found {describe(changes)}")
+    if "seeds" in changes.entries:
+        # A session plans its runs from the test itself. Only the runner child looks at editions.
+        key, _ = changes.entries["seeds"]
+        raise key.place.error("`seeds` is the same in all editions", advice="move it to the test")
     return Mapping(test.entries | changes.entries, changes.place)

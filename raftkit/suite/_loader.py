@@ -31,6 +31,7 @@ from raftkit.suite._model import (
     every_step,
 )
 from raftkit.suite._other_sizes import read_other_sizes, with_other_sizes
+from raftkit.suite._pinned_seeds import read_seeds
 from raftkit.suite._service_tests import check_service_test, read_clerks, read_max_raft_state
 from raftkit.suite._step import Shared, Step, check_steps, read_step
 from raftkit.suite._timeout_order import read_timeouts
@@ -500,6 +501,7 @@ _TEST_FIELDS: dict[str, Callable[[YamlNode], Any]] = {
     "cost": _cost,
     "deviations": _whole_number,
     "delays": is_true,
+    "seeds": read_seeds,
     "schedule": read_schedule,
     "slow_places": is_true,
     "must_bite": lambda node: word(node, get_args(Share)),

@@ -51,6 +51,7 @@ class Test:
         timeouts: The order in which the servers time out; None when chance decides.
         delays: False if it runs without delays, as :class:`raftkit.model.RunMode` describes that.
         starts_late: Whether goroutines may still begin a little late then, as under ``go test``. No suite sets this.
+        seeds: Its pinned seeds. They run beside those of a command, unless the user has chosen these.
         schedule: The simulator version with which its seeds were found, if it names one. It changes no run.
         slow_places: Whether the seed may make places in the code slow, until ``heal``.
         must_happen: Facts without which a pass proves nothing.
@@ -86,6 +87,7 @@ class Test:
     timeouts: TimeoutOrder | None = None
     delays: bool = True
     starts_late: bool = False
+    seeds: tuple[int, ...] = ()
     schedule: int | None = None
     slow_places: bool = False
     background: tuple[BackgroundFault, ...] = ()

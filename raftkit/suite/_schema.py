@@ -16,9 +16,11 @@ from raftkit.suite._field_types import MAX_TEXT, Schema
 from raftkit.suite._fields import object_schema, specs
 from raftkit.suite._loader import MAX_COST, MAX_SERVERS, MAX_SNAPSHOT_BYTES
 from raftkit.suite._model import HandlerPace, Judgement, NetworkKind, ServiceKind, Share
+from raftkit.suite._pinned_seeds import MAX_PINNED_SEEDS
 from raftkit.suite._service_tests import MAX_CLERKS
 from raftkit.suite._step import STEPS, Step, sentence
 from raftkit.suite.steps import FaultStep
+from raftkit.support.option_values import SEED_BOUND
 
 assert _steps
 
@@ -251,6 +253,18 @@ def _test() -> Schema:
                 "With `false`, code takes no time, all clocks agree, no pause is injected, and only the test's "
                 "own faults delay or duplicate a message. Default: `true`; but `false` with `schedule: 1`, and "
                 "in a test that has `deviations` and no `schedule`.",
+            ),
+            "seeds": _described(
+                {
+                    "type": "array",
+                    "minItems": 1,
+                    "maxItems": MAX_PINNED_SEEDS,
+                    "uniqueItems": True,
+                    "items": {"type": "integer", "minimum": 0, "maximum": SEED_BOUND - 1},
+                },
+                f"Up to {MAX_PINNED_SEEDS} pinned seeds, such as `[7, 19]`. `raftkit test`, `raftkit stress` and "
+                "pytest run them beside their random seeds, unless you give `--seed` or `--seeds`. `shrink` and "
+                "`explore` write them.",
             ),
             "schedule": _described(
                 {"type": "integer", "minimum": 1},

@@ -60,6 +60,12 @@ def test_failed_first_gives_all_tests_the_old_seed(run):
     assert run("--ff") == (1, [("Second", 5, "failed"), ("First", 5, "passed"), ("Third", 5, "passed")])
 
 
+@pytest.mark.parametrize("option", ["--sw-skip", pytest.param("--sw-reset", marks=pytest.mark.nightly)])
+def test_an_option_that_implies_stepwise_keeps_the_seed(run, option):
+    run("--sw", "--seed", "5")
+    assert ("Second", 5, "failed") in run(option)[1]
+
+
 def test_the_seed_of_a_removed_test_is_forgotten(run):
     run("--seed", "5")
     suite = run.folder / "2A.yaml"

@@ -58,6 +58,11 @@ class Seeds(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True, dict=
         return f"{self.first}" if self.count == 1 else f"{self.first}..{self.first + self.count - 1}"
 
 
+def with_pinned(seeds: str, pinned_count: int) -> str:
+    """Add the number of pinned seeds to a phrase: "seeds 1..20 and 2 pinned"."""
+    return f"{seeds} and {pinned_count} pinned" if pinned_count else seeds
+
+
 class DoneSeeds:
     """Places in a list of seeds that are done. They are done nearly in order, so it takes hardly any memory."""
 
