@@ -7,6 +7,7 @@
 """
 
 from contextlib import suppress
+from functools import cached_property
 from pathlib import Path
 
 import msgspec
@@ -16,7 +17,7 @@ from raftkit.errors import RaftkitError
 from raftkit.model import Clock, Limits, RunMode
 from raftkit.runner.repeating.one_version import SessionVersion, VersionGuard, suite_digests
 from raftkit.runner.repeating.tested_source import Implementation
-from raftkit.runs.batch.plan.seeds import Seeds
+from raftkit.runs.batch.plan.seeds import Seeds, with_pinned
 from raftkit.runs.chaos import ChaosOptions
 from raftkit.runs.past.history import STRESS_FILE
 from raftkit.stored.batch import BATCH_FORMAT, upgrade_batch
@@ -44,6 +45,7 @@ class PlannedTest(msgspec.Struct, frozen=True, kw_only=True):
         chaos: The options for drawing a suite from each seed; None if the test has a suite.
         has_clerks: Whether it tests a key/value service.
         lab: In a grading, the folder of the Go package whose own test it is.
+        pinned_seeds: The seeds with which it runs before those of the batch.
     """
 
     name: str
@@ -58,9 +60,10 @@ class PlannedTest(msgspec.Struct, frozen=True, kw_only=True):
     chaos: ChaosOptions | None = None
     has_clerks: bool = False
     lab: str = ""
+    pinned_seeds: tuple[int, ...] = ()
 
 
-class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
+class BatchSpec(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     """The options of a batch: all that is needed to resume it.
 
     Attributes:
@@ -115,7 +118,15 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True):
         size = self.seeds.size
         if self.mode.clock is Clock.REAL:
             return "once" if size == 1 else f"{size or 'any number of'} times"
-        return f"seed {self.seeds}" if size == 1 and self.is_gotest else f"seeds {self.seeds}"
+        if self.is_like_go_test:
+            return f"seed {self.seeds}"
+        pinned_seeds = {seed for _, seed in self.pinned_runs}
+        return with_pinned(f"seeds {self.seeds}", len(pinned_seeds))
+
+    @cached_property
+    def pinned_runs(self) -> frozenset[tuple[str, int]]:
+        """The name of the test and the seed of each run with a pinned seed."""
+        return frozenset((test.name, seed) for test in self.tests for seed in test.pinned_seeds)
 
     @property
     def is_like_go_test(self) -> bool:

@@ -21,7 +21,7 @@ from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.support.paths import impls_dir
 
 
-def name_tests(tests: Sequence[Test]) -> tuple[PlannedTest, ...]:
+def name_tests(tests: Sequence[Test], *, runs_pinned_seeds: bool = False) -> tuple[PlannedTest, ...]:
     """Give each test a name that is unique in this batch."""
     found: dict[str, PlannedTest] = {}
     for test in tests:
@@ -44,6 +44,7 @@ def name_tests(tests: Sequence[Test]) -> tuple[PlannedTest, ...]:
             servers=test.servers,
             cost=test.cost,
             has_clerks=bool(test.clerks),
+            pinned_seeds=test.seeds if runs_pinned_seeds else (),
         )
     return tuple(found.values())
 

@@ -195,5 +195,8 @@ def earlier_runs(folder: Path, spec: BatchSpec) -> Iterator[Entry]:
     explained = {(entry.test, entry.seed): entry for entry in causes}
     tests = {test.name for test in spec.tests}
     for entry in JournalReader(folder / JOURNAL_FILE, Entry).new(to_the_end=True):
-        if entry.is_final and entry.test in tests and spec.seeds.index_of(entry.seed) >= 0:
+        has_planned_seed = (
+            spec.seeds.index_of(entry.seed) >= 0 or (entry.test, entry.seed) in spec.pinned_runs
+        )
+        if entry.is_final and entry.test in tests and has_planned_seed:
             yield explained.get((entry.test, entry.seed), entry)

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 import msgspec
 
@@ -15,6 +16,13 @@ from raftkit.runs.batch.tally.defects import stored_result
 from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
 
 Outcome = TaskOutcome[BatchTask]
+
+
+class _SumKey(NamedTuple):
+    """Pinned runs are summed apart. The other tests may get the same seed much later, or never."""
+
+    seed: int
+    is_pinned: bool
 
 
 @dataclass(slots=True)
@@ -41,21 +49,29 @@ def in_test_order(
         earlier: The runs of earlier sessions. Their verdicts stand, so their times count first.
     """
     places = {test.name: place for place, test in enumerate(spec.tests)}
-    seeds: dict[int, _Seed] = {}
+    seeds: dict[_SumKey, _Seed] = {}
 
-    def runs_of(seed: int) -> _Seed:
-        if seed not in seeds:
-            planned = [place for test, place in places.items() if spec.has_run(test, seed)]
-            seeds[seed] = _Seed(TotalLimit(spec.limits.total_ns), planned)
-        return seeds[seed]
+    def key_of(test: str, seed: int) -> _SumKey:
+        return _SumKey(seed, is_pinned=(test, seed) in spec.pinned_runs)
+
+    def runs_of(key: _SumKey) -> _Seed:
+        if key not in seeds:
+            planned = [
+                place
+                for test, place in places.items()
+                if spec.has_run(test, key.seed) and key_of(test, key.seed) == key
+            ]
+            seeds[key] = _Seed(TotalLimit(spec.limits.total_ns), planned)
+        return seeds[key]
 
     for entry in earlier:
-        seed, place = runs_of(entry.seed), places[entry.test]
+        key = key_of(entry.test, entry.seed)
+        seed, place = runs_of(key), places[entry.test]
         if place in seed.open_places:
             seed.open_places.remove(place)
             seed.limit.judge(stored_result(entry, spec.tests[place]))
         if not seed.open_places:
-            del seeds[entry.seed]
+            del seeds[key]
 
     def settle_rest() -> list[Outcome]:
         return [seed.settle(place) for seed in seeds.values() for place in sorted(seed.waiting)]
@@ -63,12 +79,13 @@ def in_test_order(
     try:
         for outcome in outcomes:
             assert outcome.task.test is not None
-            seed = runs_of(outcome.task.seed)
+            key = key_of(outcome.task.test.name, outcome.task.seed)
+            seed = runs_of(key)
             seed.waiting[places[outcome.task.test.name]] = outcome
             while seed.open_places and seed.open_places[0] in seed.waiting:
                 yield seed.settle(seed.open_places.pop(0))
             if not seed.open_places:
-                del seeds[outcome.task.seed]
+                del seeds[key]
     except Exception:
         yield from settle_rest()
         raise

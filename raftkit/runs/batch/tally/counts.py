@@ -25,13 +25,16 @@ class RunCount:
     """Runs behind the one in which their seed reached the total limit."""
     excused_seeds: list[int] = field(default_factory=list)
     """Of the runs that are not applicable, those that are inconclusive under ``--harsh``. A sum has none."""
+    pinned_passed: int = 0
+    pinned_failed: int = 0
+    """Of the runs that passed and failed, those with a pinned seed."""
     lab_ns: int = 0
     slowest_ns: int = 0
     slowest_seed: int = 0
     wall_seconds: float = 0.0
     cpu_seconds: float = 0.0
 
-    def add(self, entry: Entry) -> None:
+    def add(self, entry: Entry, *, is_pinned: bool = False) -> None:
         """Count a run."""
         self.passed += entry.verdict is Verdict.PASSED
         self.failed += entry.has_failed
@@ -39,6 +42,9 @@ class RunCount:
         self.vacuous += entry.verdict is Verdict.VACUOUS
         self.not_applicable += entry.verdict is Verdict.NOT_APPLICABLE
         self.errors += entry.verdict is Verdict.ERROR
+        if is_pinned:
+            self.pinned_passed += entry.verdict is Verdict.PASSED
+            self.pinned_failed += entry.has_failed
         if entry.is_excused:
             self.excused_seeds.append(entry.seed)
         self.lab_ns += entry.lab_ns
@@ -58,6 +64,8 @@ class RunCount:
             total.not_applicable += count.not_applicable
             total.errors += count.errors
             total.not_run += count.not_run
+            total.pinned_passed += count.pinned_passed
+            total.pinned_failed += count.pinned_failed
             total.lab_ns += count.lab_ns
             total.wall_seconds += count.wall_seconds
             total.cpu_seconds += count.cpu_seconds
@@ -88,8 +96,10 @@ class RunCount:
 
     @property
     def rate(self) -> Interval:
-        """The failure rate, of the runs that were judged."""
-        return binomial_interval(self.failed, self.passed + self.failed)
+        """The failure rate, of the runs that were judged. Pinned seeds are no random sample, and do not count."""
+        failed = self.failed - self.pinned_failed
+        passed = self.passed - self.pinned_passed
+        return binomial_interval(failed, passed + failed)
 
     @property
     def mean_lab_seconds(self) -> float:
@@ -102,7 +112,7 @@ class RunCount:
 
 def has_rates(tests: Iterable[RunCount]) -> bool:
     """Whether some test was judged more than once. Of a single run, "below 95 %" would say nothing."""
-    return any(count.passed + count.failed > 1 for count in tests)
+    return any(count.rate.of > 1 for count in tests)
 
 
 def counts_table(found: Iterable[tuple[str, RunCount]], width: int | None = None) -> list[Line]:

@@ -85,10 +85,10 @@ class Tally:
         self.unjudged = UncheckedSummary()
         self.remarks = RemarksTold()
 
-    def add(self, entry: Entry, now: float) -> Group | None:
+    def add(self, entry: Entry, now: float, *, is_pinned: bool = False) -> Group | None:
         """Count a run; return its group when something broke."""
-        self.tests.setdefault(entry.test, RunCount()).add(entry)
-        self.all.add(entry)
+        self.tests.setdefault(entry.test, RunCount()).add(entry, is_pinned=is_pinned)
+        self.all.add(entry, is_pinned=is_pinned)
         self.unjudged.add(entry.not_judged)
         self.remarks.add(entry.remarks)
         for check in entry.checks:

@@ -155,7 +155,8 @@ class JunitFile(ResultFile):
         self, test: str, seed: int | None, outcome: JunitOutcome | None, seconds: float = 0
     ) -> JunitCase:
         spec = self._progress.spec
-        name = test if seed is None or spec.seeds.size == 1 else f"{test}[{seed}]"
+        has_seed_in_name = seed is not None and (spec.seeds.size != 1 or (test, seed) in spec.pinned_runs)
+        name = f"{test}[{seed}]" if has_seed_in_name else test
         return JunitCase(classname=spec.test(test).part, name=name, seconds=seconds, outcome=outcome)
 
     def _outcome(self, entry: Entry) -> JunitOutcome | None:

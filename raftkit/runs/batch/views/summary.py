@@ -248,7 +248,10 @@ def _rate_lines(tests: Mapping[str, RunCount], whole: RunCount) -> list[str]:
     if whole.rate.of and not has_rates(tests.values()):
         return []  # the last line has the counts
     if whole.failed and len(tests) > 1:
-        return []  # the table has each rate: 8 of 8 and 0 of 8 are no rate of 50 %
+        # The table has each rate: 8 of 8 and 0 of 8 are no rate of 50 %.
+        return ["the rates leave out the pinned seeds"] if whole.pinned_failed and whole.rate.of else []
+    if whole.pinned_failed:
+        return [f"without the pinned seeds, {sentence(whole.rate)}"]
     if len(tests) == 1 or not whole.rate.of:
         return [sentence(whole.rate)]
     # All runs together would give a far lower bound than holds for any one test.
