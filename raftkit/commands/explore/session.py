@@ -11,8 +11,8 @@ from textwrap import wrap
 
 from raftkit.commands.explore.bounds import Bounds
 from raftkit.commands.explore.search import BrokenRun, Exploration
-from raftkit.commands.shrink.suite_tree import suite_text
-from raftkit.commands.suite_output import check_suite_path, write_suite
+from raftkit.commands.shrink.suite_tree import suite_text, with_seeds
+from raftkit.commands.suite_output import check_suite_path, portable_message, portable_repeat, write_suite
 from raftkit.contract import locate, title_of, with_tested_subclass
 from raftkit.contract.languages import Ability
 from raftkit.errors import ContractError, RaftkitError
@@ -196,9 +196,16 @@ def _print_failure(screen: Screen, search: Exploration, broken: BrokenRun, named
     repeat = repeat_command([relative_path(str(path))], named, SEED, [])
     record = ReportedResult(result=broken.result, repeat=repeat, argument=None)
     headline, *rest = short_report(record, screen.width)
-    comment = [*story, _headline(broken.result), "", "To repeat the failure:", f"  {repeat}"]
+    comment = [
+        *story,
+        portable_message(_headline(broken.result)),
+        "",
+        "To repeat the failure:",
+        f"  {portable_repeat(path, named, SEED, [])}",
+    ]
     text = "".join(f"# {part}".rstrip() + "\n" for line in comment for part in wrap(line, WIDTH) or [""])
-    write_suite(path, f"{text}\n{suite_text(broken.story.tree(search.bounds))}")
+    tree = with_seeds(broken.story.tree(search.bounds), [SEED])
+    write_suite(path, f"{text}\n{suite_text(tree)}")
     faults = broken.story.faults
     screen.line("")
     screen.line(

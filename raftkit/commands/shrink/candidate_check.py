@@ -48,6 +48,7 @@ OTHER_SEEDS = (1, 2, 3)
 """Other seeds to try for a candidate: a smaller test makes other random choices under the same seed."""
 FAIR_SEEDS = tuple(range(1, 9))
 """A check is fair if the sound implementation passes it with all these seeds."""
+_NO_FAILURE = (Verdict.PASSED, Verdict.VACUOUS)
 LONGER, SHORT = 2, 1_000
 """A run may have ``LONGER`` times the events of the smallest run so far, and always ``SHORT`` events.
 
@@ -164,19 +165,21 @@ class CandidateChecker:
         """Return the sound implementation's verdict: a test that no implementation can pass shows nothing.
 
         An oracle is never wrong. But a check may demand too much once the steps that it depends on have
-        been cut, and still hold by chance. So a check must hold with other seeds, too.
+        been cut, and still hold by chance. So a check that fails must hold with other seeds, too. So must the
+        other checks, because a kept test runs with random seeds; but they wait until a run is short.
         """
         if not self._target.sound:
             return Verdict.PASSED
-        verdict = Verdict.PASSED
-        for each in dict.fromkeys(
-            (seed, *FAIR_SEEDS) if has_trait(self._key.kind, Trait.BY_STEP) else (seed,)
-        ):
-            found = self._runner.run(tree, self._target.sound_request_for(each)).verdict
-            if found not in (Verdict.PASSED, Verdict.VACUOUS):
-                return found
-            verdict = found if each == seed else verdict
-        return verdict
+        result = self._runner.run(tree, self._target.sound_request_for(seed))
+        needs_other_seeds = has_trait(self._key.kind, Trait.BY_STEP) or result.counted_events <= SHORT
+        if result.verdict not in _NO_FAILURE or not needs_other_seeds:
+            return result.verdict
+        for other_seed in FAIR_SEEDS:
+            if other_seed != seed:
+                verdict = self._runner.run(tree, self._target.sound_request_for(other_seed)).verdict
+                if verdict not in _NO_FAILURE:
+                    return verdict
+        return result.verdict
 
 
 def bound(result: Result) -> int:

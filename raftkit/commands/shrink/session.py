@@ -10,7 +10,8 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from raftkit.commands.shrink.candidate_check import CandidateChecker, ShrinkTarget, bound
-from raftkit.commands.shrink.output import page, repeat_line
+from raftkit.commands.shrink.other_seeds import SeedSurvey, survey_seeds
+from raftkit.commands.shrink.output import keep_lines, page, repeat_line
 from raftkit.commands.shrink.passes import CUTS, is_smaller
 from raftkit.commands.shrink.search import Candidate, minimise
 from raftkit.commands.shrink.size import faults_of, measure, servers_of, size_change_text, steps_of
@@ -166,25 +167,25 @@ def run_shrink(options: ShrinkOptions) -> int:
         tested = implementation(target.named, request.implementation, scope_for(request.mode))
         guard = stack.enter_context(VersionGuard(SessionVersion.of([tested], {})))
         tree = isolate_test(find_test(request), request.seed)
-        shrinking = Shrinking(
-            target,
-            tree,
-            seed=target.request.seed,
-            jobs=options.jobs or cores(),
-            seconds=options.seconds,
-        )
+        jobs = options.jobs or cores()
+        shrinking = Shrinking(target, tree, seed=target.request.seed, jobs=jobs, seconds=options.seconds)
         with closing(shrinking):
             _first_lines(screen, shrinking)
             was_interrupted = _shrink(screen, shrinking)
+            survey = SeedSurvey(
+                tree=shrinking.best.tree, target=shrinking.target, failing_seeds=[shrinking.best.seed]
+            )
+            if not was_interrupted:
+                survey = _try_other_seeds(screen, shrinking, jobs)
             sizes = size_change_text(shrinking.before, measure(shrinking.best))
-            origin = f"{name} of {relative_path(target.request.suite)}, seed {target.request.seed}"
-            text = page(shrinking.best, shrinking.target, origin=origin, sizes=sizes, path=path)
-            write_suite(path, text)
+            write_suite(path, page(shrinking.best, shrinking.target, survey, sizes=sizes, path=path))
             change = None if shrinking.is_done else guard.find_change()
             _last_lines(screen, shrinking, sizes, path, is_cut_short=was_interrupted or change is not None)
+            for line in keep_lines(survey, path):
+                screen.line(line)
             if change is not None:
                 raise change
-    return Exit.INTERRUPTED if was_interrupted else Exit.PASSED
+    return Exit.INTERRUPTED if was_interrupted or survey.was_interrupted else Exit.PASSED
 
 
 def _kept(options: ShrinkOptions, screen: Screen) -> ShrinkTarget:
@@ -250,6 +251,12 @@ def _shrink(screen: Screen, shrinking: Shrinking) -> bool:
     return False
 
 
+def _try_other_seeds(screen: Screen, shrinking: Shrinking, jobs: int) -> SeedSurvey:
+    screen.live(lambda: "trying other seeds")
+    with closing(screen):
+        return survey_seeds(shrinking.best, shrinking.target, jobs)
+
+
 def _first_lines(screen: Screen, shrinking: Shrinking) -> None:
     result, request = shrinking.best.result, shrinking.target.request
     screen.line(f"raftkit: {sanitize_line(shrinking.target.named)}   {request.test}, seed {request.seed}")
@@ -282,5 +289,3 @@ def _last_lines(screen: Screen, shrinking: Shrinking, sizes: str, path: Path, *,
     screen.line(f"{sizes}   ({shrinking.runs:,} runs; {ending})", "bold")
     screen.line(f"written   {relative_path(str(path))}")
     screen.line(f"repeat    {repeat_line(shrinking.best, shrinking.target, path)}")
-    outcome = "has no finding" if shrinking.target.request.mode.sought_step else "passes"
-    screen.line(f"keep this test with your own tests: it {outcome} when the bug is fixed")

@@ -114,6 +114,8 @@ def test_two_candidates_at_the_same_moment_need_no_fault(
     )
     assert "VotedTwice: " in told
     assert run(["test", "explored.yaml", "--impl", mutant]) == 1
+    assert load_suite("explored.yaml").tests[0].seeds == (1,)
+    assert " /" not in Path("explored.yaml").read_text()
 
 
 def test_each_set_of_faults_is_tried_once() -> None:

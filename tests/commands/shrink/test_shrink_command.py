@@ -62,6 +62,8 @@ def test_a_failure_becomes_a_small_suite_that_fails_in_the_same_way(raftkit: Raf
     assert "\nLeaderCompletenessViolated: the leader of term" in seen.stdout
     sound = again[1].replace("mine.py", "reference.py")
     assert raftkit(*sound.split()).returncode == 0
+    assert len(load_suite("TestPersist12C-1.yaml").tests[0].seeds) == 5
+    assert str(ROOT) not in text
 
 
 TWO = """\

@@ -145,16 +145,22 @@ def test_what_the_sound_one_fails_is_not_found() -> None:
     assert found[0] == 2
 
 
-@pytest.mark.parametrize(("kind", "seeds"), [("VotedTwice", {1}), ("AgreementFailed", {1, *FAIR_SEEDS})])
+@pytest.mark.parametrize(
+    ("kind", "events", "seeds"),
+    [("VotedTwice", 5000, {1}), ("VotedTwice", 10, {*FAIR_SEEDS}), ("AgreementFailed", 5000, {*FAIR_SEEDS})],
+)
 def test_what_waits_for_something_is_asked_of_the_sound_one_with_more_seeds(
-    kind: str, seeds: set[int]
+    kind: str, events: int, seeds: set[int]
 ) -> None:
-    """It may hold by chance; an oracle is never wrong."""
-    lanes = Fake(lambda servers, seed: result(kind), passes)
+    """It may hold by chance. An oracle is never wrong, so after its failure only a short test gets more seeds."""
+    lanes = Fake(lambda servers, seed: result(kind), lambda servers, seed: result(events=events))
     assert trials(lanes, kind).first(clusters(3)) is not None
     assert {seed for name, _, seed in lanes.ran if name == SOUND} == seeds
-    unlucky = Fake(lambda servers, seed: result(kind), lambda servers, seed: result("NoLeader" * (seed == 8)))
-    assert (trials(unlucky, kind).first(clusters(3)) is None) is (kind == "AgreementFailed")
+    unlucky = Fake(
+        lambda servers, seed: result(kind),
+        lambda servers, seed: result("NoLeader" * (seed == 8), events=events),
+    )
+    assert (trials(unlucky, kind).first(clusters(3)) is None) is (8 in seeds)
 
 
 def test_a_fault_without_effect_is_no_end_but_a_way() -> None:
