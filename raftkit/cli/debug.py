@@ -164,7 +164,15 @@ def open_debugger(run: str | None, options: DebugOptions) -> Exit:
         return debug_failure(failure, options, restart_like_runner_child)
 
 
-def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: Limits, mode: RunMode) -> int:
+def debug_session(
+    names: list[str],
+    impl: str | None,
+    seeds: list[int],
+    limits: Limits,
+    mode: RunMode,
+    *,
+    runs_pinned_seeds: bool,
+) -> int:
     """Run tests one by one in this process, stopping where the implementation calls ``breakpoint()``."""
 
     from raftkit.contract import default_implementation, title_of, with_tested_subclass
@@ -176,6 +184,7 @@ def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: 
     from raftkit.runner.purpose import ForDebugger
     from raftkit.runner.request import RunRequest
     from raftkit.runs.options import mode_options
+    from raftkit.runs.past.test_names import test_name
     from raftkit.suite import find_tests, suites_dir
     from raftkit.support.paths import impls_dir
     from raftkit.worlds.inline import check_implementation
@@ -187,25 +196,28 @@ def debug_session(names: list[str], impl: str | None, seeds: list[int], limits: 
     if title != impl:
         print_text(f"raftkit: {title}")
     failed = 0
-    for seed in seeds:
-        for test in find_tests(names, suites_dir=suites_dir()):
-            debugger = TimeDebugger(Breakpoints())
-            request = RunRequest(
-                suite=test.suite,
-                test=test.id,
-                implementation=spec,
-                seed=seed,
-                limits=limits,
-                mode=mode,
-                purpose=ForDebugger(debugger),
-            )
-            print_text(heading(test.part, test.title))
-            if (result := debugger.run(partial(run_and_explain, request))) is None:
-                raise KeyboardInterrupt
-            print_text(ending(result))
-            if result.failure is not None:
-                failed += 1
-                repeat = repeat_command([test.id], named, seed, mode_options(mode))
-                record = ReportedResult(result=result, repeat=repeat, argument=None, implementation=spec)
-                print_text(rename_tests(failure_text(record)))
+    tests = find_tests(names, suites_dir=suites_dir())
+    runs = [(test, seed) for seed in seeds for test in tests]
+    if runs_pinned_seeds:
+        runs[:0] = [(test, seed) for test in tests for seed in test.seeds if seed not in seeds]
+    for test, seed in runs:
+        debugger = TimeDebugger(Breakpoints())
+        request = RunRequest(
+            suite=test.suite,
+            test=test.id,
+            implementation=spec,
+            seed=seed,
+            limits=limits,
+            mode=mode,
+            purpose=ForDebugger(debugger),
+        )
+        print_text(heading(test.part, test.title))
+        if (result := debugger.run(partial(run_and_explain, request))) is None:
+            raise KeyboardInterrupt
+        print_text(ending(result))
+        if result.failure is not None:
+            failed += 1
+            repeat = repeat_command([test_name(test.suite, test.id)], named, seed, mode_options(mode))
+            record = ReportedResult(result=result, repeat=repeat, argument=None, implementation=spec)
+            print_text(rename_tests(failure_text(record)))
     return Exit.FAILED if failed else Exit.PASSED

@@ -138,6 +138,7 @@ def run_tests(
     from raftkit.suite import PARTS
 
     seeds = _choose_seeds(common)
+    runs_pinned_seeds = common.seed is None and common.seeds is None
     if last_failed:
         # Each of these chooses seeds or tests by itself.
         refuse_beside(
@@ -174,7 +175,7 @@ def run_tests(
         # pdb needs the terminal, so the tests run in this process, and without pytest.
         from raftkit.cli.debug import debug_session
 
-        return debug_session(names, suite.impl, seeds, limits, mode)
+        return debug_session(names, suite.impl, seeds, limits, mode, runs_pinned_seeds=runs_pinned_seeds)
 
     is_whole_service = [name.lower() for name in names] == [KV]
     default_names = list(PARTS)
@@ -201,6 +202,7 @@ def run_tests(
         storms_last=wants_all_tests,
         implementation=suite.impl,
         seeds=seeds,
+        runs_pinned_seeds=runs_pinned_seeds,
         limits=limits,
         jobs=jobs,
         trace_dir=trace,

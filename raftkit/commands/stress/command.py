@@ -73,7 +73,7 @@ class StressCommand(BatchCommand):
                 default_tests = find_tests(options.names, suites_dir=suites_dir())
                 extras = tests_beyond_the_lab(version.spec, options.mode, default_tests)
                 named_tests += [test for test in extras if _fits(test, options.fits)]
-            tests = _planned_tests(named_tests, version, options.mode)
+            tests = _planned_tests(named_tests, version, options)
         else:
             version = load_implementation(
                 name_of_raft(options.implementation, "chaos"), scope_for(options.mode)
@@ -162,14 +162,16 @@ def _fits(test: Test, fits: NameFilter | None) -> bool:
     return fits is None or fits(f"{test.id} {test.title}")
 
 
-def _planned_tests(tests: list[Test], version: Implementation, mode: RunMode) -> tuple[PlannedTest, ...]:
+def _planned_tests(
+    tests: list[Test], version: Implementation, options: BatchOptions
+) -> tuple[PlannedTest, ...]:
     from raftkit.runner.setup.go_lab import edition_for
     from raftkit.runner.setup.left_out import runnable_tests
 
-    kept, left_out = runnable_tests(edition_for(locate(version.spec), mode), tests)
+    kept, left_out = runnable_tests(edition_for(locate(version.spec), options.mode), tests)
     if left_out:
         print_text(left_out)
-    return name_tests(kept)
+    return name_tests(kept, runs_pinned_seeds=options.seed is None and not options.seeds)
 
 
 def tested_chaos(options: ChaosOptions) -> PlannedTest:
@@ -238,7 +240,7 @@ def first_lines(progress: RunProgress, jobs: int, names: Sequence[str] = ()) -> 
     tested = " → ".join(sanitize_line(title) for title in titles)
     tests = f"{len(spec.tests)} tests" if len(spec.tests) > 1 else spec.tests[0].name
     done = f", {pluralize(progress.before, 'run')} done already" if progress.before else ""
-    head = [(f"raftkit: {tested}   {tests}, seeds {spec.seeds}, {jobs} at a time{done}", "bold")]
+    head = [(f"raftkit: {tested}   {tests}, {spec.seeds_text}, {jobs} at a time{done}", "bold")]
     roots = [locate(version.spec).roots[0] for version in spec.versions if version.go]
     head += dict.fromkeys(line for root in roots for line in go_lines(root))
     return head

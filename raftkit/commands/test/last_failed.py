@@ -73,6 +73,7 @@ def options_to_repeat(entry: FailedRuns, options: Options) -> Options:
         implementation=options.implementation or entry.implementation,
         storms_last=False,
         seeds=entry.seeds,
+        runs_pinned_seeds=False,
         limits=with_changes(entry.limits, options.limits),
         mode=with_changes(entry.mode.for_new_run(), options.mode),
         check_determinism=entry.check_determinism or options.check_determinism,

@@ -26,6 +26,7 @@ class Options:
         storms_last: Whether the user wants all tests. Then the lab's come first, and the chaos tests (*storms* and
             named scenarios) run only if those pass.
         implementation: The value of ``--impl``, or None for the implementation in the current folder.
+        runs_pinned_seeds: Whether tests also get their pinned seeds: neither ``--seed`` nor ``--seeds`` was given.
         jobs: The number of workers, or None to let raftkit choose.
         name_filter: The condition of ``-k`` and ``-run`` on a test's id and title.
         filter_options: The options that give ``name_filter`` and ``profile``, for commands that raftkit suggests.
@@ -40,6 +41,7 @@ class Options:
     storms_last: bool = False
     implementation: str | None
     seeds: list[int]
+    runs_pinned_seeds: bool = False
     limits: Limits
     jobs: int | None
     trace_dir: Path | None = None

@@ -22,7 +22,6 @@ from raftkit.runs.shown_build import go_lines
 from raftkit.runs.test_session.plan import SessionPlan
 from raftkit.runs.test_session.results import SessionResults
 from raftkit.support.machine_faults import fault_of
-from raftkit.support.option_values import seeds_phrase
 from raftkit.support.paths import impls_dir
 from raftkit.support.processes.stats import command_cpu_seconds, command_seconds
 from raftkit.support.text import sanitize_lines
@@ -34,6 +33,7 @@ class Reporter:
     def __init__(self, options: Options, selection: Selection, plan: SessionPlan) -> None:
         self._options = options
         self._selection = selection
+        self._seeds_phrase = plan.seeds_phrase
         self._location = locate(selection.implementation, impls=impls_dir())
         self._runs_by_node_id = {node_id_of(run): run for run in plan.runs}
         self._failed_node_ids: set[str] = set()
@@ -47,7 +47,7 @@ class Reporter:
         self._console = Console(
             self._screen,
             implementation=_implementation_title(options, selection),
-            seeds=options.seeds,
+            seeds=[*plan.pinned_seeds, *options.seeds],
             quiet=options.quiet,
             storms_last=options.storms_last,
             in_full=options.verbose,
@@ -62,7 +62,7 @@ class Reporter:
         """Name the implementation and the seeds, and the tests that are left out."""
         options = self._options
         if not options.quiet:
-            self._console.first_line(seeds_phrase(options.seeds), self._first_line_note())
+            self._console.first_line(self._seeds_phrase, self._first_line_note())
             if self._location.language.is_package:
                 say(go_lines(self._location.roots[0]))
         if options.repeat:
@@ -176,7 +176,7 @@ class Reporter:
         self._console.summary(
             ending,
             results.ledger.results,
-            seeds=seeds_phrase(self._options.seeds),
+            seeds=self._seeds_phrase,
             wall_seconds=command_seconds(),
             next_step=next_step,
             cpu_seconds=command_cpu_seconds(),

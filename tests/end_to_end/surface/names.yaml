@@ -71,7 +71,7 @@ suites: accepted advice after after_save after_snapshot again agree ahead all an
   rare_event rare_follower_event read read_allowed read_at_new_leader read_at_old_leader read_index reads received
   refused register reliable remark repeat replace_disk replies_reordered reply request_vote restart
   restarted_with_snapshot restarted_with_state retry ring rpc rpc_flood ruled_out_by safety save save_accepted
-  save_accepted_by save_index save_term saved_first saved_term schedule sent server server_cut_off servers service shape
+  save_accepted_by save_index save_term saved_first saved_term schedule seeds sent server server_cut_off servers service shape
   shared since single sleep slow slow_places snapshot_bytes snapshot_every snapshot_installed snapshot_taken
   snapshotting source spread staggered stall start start_clerks start_clients start_term start_workload steady steps
   steps_down stop_clients term term_opened terms_in_replies terms_never_go_back tests text that timeouts times times_out
