@@ -56,6 +56,7 @@ def _lines(scenario: Scenario, options: ChaosOptions) -> Iterator[str]:
     yield from (f"      - {step}" for step in _recovery_phase(scenario))
     if scenario.is_harsh:
         yield "    slow_places: true"
+    yield f"    seeds: [{scenario.seed}]"
 
 
 def _trouble(trouble: FaultSpec) -> str:
