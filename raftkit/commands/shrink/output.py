@@ -86,6 +86,9 @@ def keep_lines(survey: SeedSurvey, path: Path) -> list[str]:
         lines.append(f"warning   raftkit's own Raft does not pass it with {seeds},")
         lines.append("          so a random seed may not pass after your fix either")
 
+    if request.mode.sought_step:
+        lines.append("note      the bug shows as a finding, so the command below may pass with it")
+
     options = run_options(request.limits, request.mode)
     if options:
         # Settings cannot hold most options, so a plain command could pass with the bug.

@@ -62,6 +62,7 @@ def test_only_seeds_that_fail_in_the_same_way_are_pinned(survey):
     assert found.tree == SMALLEST.tree
     assert "settings" in screen(found)
     assert "warning" not in screen(found)
+    assert "finding" not in screen(found)
 
 
 def test_a_seed_that_the_sound_raft_fails_is_not_pinned(survey):
@@ -88,6 +89,14 @@ def test_an_option_that_the_bug_needs_is_named(survey):
     assert found.pinned_seeds[0] == 77
     assert "--race" in screen(found)
     assert "settings" not in screen(found)
+
+
+def test_a_finding_is_not_promised_to_fail_the_command(survey):
+    found = survey(
+        lambda request: BUG if request.mode.sought_step else PASS, sought_step="x", checks_rules=True
+    )
+    assert "finding" in screen(found)
+    assert "--oracles=all" in screen(found)
 
 
 def test_isolated_code_stays_isolated(survey):
