@@ -16,11 +16,9 @@ from raftkit.support.output_files import remove_reports
 from raftkit.support.text import sanitize_line
 
 _HOW_LONG = {"runs", "for"}
-_WHICH_TESTS = {"tests", "k", "run"}
-_LIMITS = {"test-limit", "total-limit", "cpu-limit", "memory-limit"}
 
 OVERRULED = {
-    "tests": _WHICH_TESTS,
+    "tests": {"k", "run"},
     "seeds": _HOW_LONG,
     "runs": _HOW_LONG,
     "for": _HOW_LONG,
@@ -35,9 +33,9 @@ OVERRULED = {
 OVERRULED_IN_EXPLORE = {"resume": set[str]()}
 """``explore --resume`` finds its search by the implementation and the options, so it needs the same ones again."""
 REPEAT_FORMS = {
-    "test": {"tests", "impl", "seed"},
-    "gotest": {"impl", "seed"},
-    "chaos": {"impl", "seeds"},
+    "test": [{"tests", "impl", "seed"}],
+    "gotest": [{"impl", "seed"}, {"impl", "real", "until-fail"}],
+    "chaos": [{"impl", "seeds"}],
 }
 """What each ``repeat`` line of a command has. Such a line leaves out usual values, and no setting may fill them in."""
 
@@ -72,7 +70,7 @@ class CommandWithSettings(HelpCommand):
         typed = {key for key, name in parameters.items() if typed_values.get(name)}
         if self.name == "gotest" and typed_values.get("names"):
             typed.add("tests")
-        unused = typed | _overruled(str(self.name), typed, settings)
+        unused = typed | _overruled(str(self.name), typed) | _unfit(str(self.name), typed_values, settings)
         used_keys = [key for key in settings.values if key in parameters and key not in unused]
         defaults = {parameters[key]: settings.value_from_here(key) for key in used_keys}
 
@@ -92,16 +90,29 @@ class CommandWithSettings(HelpCommand):
         return names
 
 
-def _overruled(command: str, typed: set[str], settings: ProjectSettings) -> set[str]:
+def _overruled(command: str, typed: set[str]) -> set[str]:
     """Return the keys that do not count beside what was typed."""
     table = OVERRULED | OVERRULED_IN_EXPLORE if command == "explore" else OVERRULED
     keys: set[str] = set()
     for option in typed:
         keys.update(table.get(option, ()))
-    if command in REPEAT_FORMS and REPEAT_FORMS[command] <= typed:
-        keys |= _WHICH_TESTS | _LIMITS | _HOW_LONG
+    if any(form <= typed for form in REPEAT_FORMS.get(command, ())):
+        keys |= KEYS - {"profile", "jobs"}
     if command == "shrink" and "test" not in typed:
         keys.add("impl")  # a stored failure names its own
-    if command == "gotest" and Path.cwd() != settings.file.parent and any(Path().glob("*_test.go")):
-        keys.add("impl")  # like go test, it runs the package that the user is in
     return keys
+
+
+def _unfit(command: str, typed_values: dict[str, Any], settings: ProjectSettings) -> set[str]:
+    """Return the keys that do not count because the user means other code than the project's Raft."""
+    names = typed_values.get("names") or ()
+    if command != "gotest":
+        from raftkit.runs.service_settings import keys_unfit_for_service  # slow to import
+
+        return keys_unfit_for_service(settings, typed_values.get("impl") or "", names)
+
+    from raftkit.runner.gotest.labs import is_path  # slow to import
+
+    # Like go test, gotest runs the package that the user is in, or whose path is given.
+    is_in_package = Path.cwd() != settings.file.parent and any(Path().glob("*_test.go"))
+    return {"impl"} if is_in_package or any(map(is_path, names)) else set()

@@ -15,6 +15,8 @@ from raftkit.contract._other_raft import app_without_adapter, refuse_other_raft,
 from raftkit.contract._program import program_in
 from raftkit.contract._raft_class import defines_raft, defines_service, is_test, modules_imported_by
 from raftkit.contract._walk import walk
+from raftkit.course.go.text import read_text
+from raftkit.course.import_statements import read_imports
 from raftkit.errors import ContractError
 from raftkit.support.project import project_tops
 
@@ -95,7 +97,7 @@ def default_implementation(cwd: Path | None = None, *, service: bool = False) ->
             if folder in tops:
                 refuse_unfit_code(folder)
             continue
-        if folder != start and not here.is_relative_to(found[0].parent):
+        if folder != start and not _is_part_of(here, found[0]):
             refuse_second_raft(here)
         if len(found) > 1:
             raise several_implementations(folder, found, here)
@@ -104,6 +106,16 @@ def default_implementation(cwd: Path | None = None, *, service: bool = False) ->
     if here not in tops:
         refuse_unfit_code(here)
     return REFERENCE
+
+
+def _is_part_of(folder: Path, raft: Path) -> bool:
+    """Whether a folder is a Raft's own, or within a package beside it that the Raft imports."""
+    if not folder.is_relative_to(raft.parent):
+        return False
+    if folder == raft.parent:
+        return True
+    package = folder.relative_to(raft.parent).parts[0]
+    return any(package in imported.parts for imported in read_imports(read_text(raft)))
 
 
 def rafts_near(here: Path) -> list[Path]:

@@ -11,6 +11,7 @@ from raftkit.pytest_plugin.failed_seeds import key_of_test
 from raftkit.pytest_plugin.handover import choices_of, plan_from_command
 from raftkit.pytest_plugin.items import SuiteItem
 from raftkit.pytest_plugin.messages import ItemsCollected
+from raftkit.pytest_plugin.project import refuse_other_project
 from raftkit.pytest_plugin.start_order import start_order
 from raftkit.pytest_plugin.worker import worker_of
 from raftkit.runs.test_session.plan import SessionPlan, SessionRun, result_order_key
@@ -58,6 +59,7 @@ class SuiteFile(pytest.File):
 
     def collect(self) -> Iterator[SuiteItem]:
         """Yield an item for each test and seed."""
+        refuse_other_project(self.config, self.path)
         worker_of(self.config).start_child()
         for test in load_suite(str(self.path)).tests:
             names_in_all_editions = names_of(test.id)

@@ -1,5 +1,6 @@
 """A project's settings under plain pytest, which takes those of ``raftkit test``."""
 
+import os
 from collections.abc import Iterator
 from itertools import groupby
 from pathlib import Path
@@ -13,6 +14,7 @@ from raftkit.pytest_plugin.handover import plan_from_command
 from raftkit.pytest_plugin.options import given_value
 from raftkit.runs.options import USUAL_LIMITS
 from raftkit.runs.project_settings import MACHINE_KEYS, ProjectSettings, SettingsError, read_settings
+from raftkit.support.paths import suites_dir
 
 _PROJECT = pytest.StashKey["ProjectSettings | None"]()
 _KEYS_OF_OPTIONS = ("impl", *(name.removeprefix("--") for name in USUAL_LIMITS))
@@ -30,13 +32,42 @@ def _project_of(config: pytest.Config) -> ProjectSettings | None:
 
 def _is_used(config: pytest.Config, key: str) -> bool:
     """Whether a setting counts. pytest has its own ways to repeat tests, and to run them in parallel."""
-    if key in MACHINE_KEYS and given_value(config, "--isolate"):
-        return False
     if key in _KEYS_OF_OPTIONS:
-        return given_value(config, f"--{key}") is None
-    if key in _KEYS_WITHOUT_ARGUMENTS:
-        return config.args_source is not pytest.Config.ArgsSource.ARGS
-    return key == "profile"
+        is_untrusted = key in MACHINE_KEYS and given_value(config, "--isolate")
+        if is_untrusted or given_value(config, f"--{key}") is not None:
+            return False
+    elif key in _KEYS_WITHOUT_ARGUMENTS:
+        is_replaced = key == "k" and config.getoption("keyword")
+        if is_replaced or config.args_source is pytest.Config.ArgsSource.ARGS:
+            return False
+    elif key != "profile":
+        return False
+
+    if key in ("impl", "tests") and (project := _project_of(config)):
+        from raftkit.runs.service_settings import keys_unfit_for_service  # slow to import
+
+        return key not in keys_unfit_for_service(project, given_value(config, "--impl") or "")
+    return True
+
+
+def refuse_other_project(config: pytest.Config, suite: Path) -> None:
+    """Refuse a suite whose own project names a Raft, if this session has not read that project's settings.
+
+    Raises:
+        pytest.UsageError: Another Raft could pass in the place of that one.
+    """
+    if given_value(config, "--impl") or suite.is_relative_to(suites_dir()):
+        return
+    try:
+        own_project = read_settings("test", suite.resolve().parent)
+    except SettingsError as error:
+        raise pytest.UsageError(str(error)) from None
+    if own_project is None or "impl" not in own_project.values or own_project == _project_of(config):
+        return
+    raise pytest.UsageError(
+        f"{suite.name} belongs to the project of {os.path.relpath(own_project.file)}: "
+        "run pytest in that project, or give --impl"
+    )
 
 
 def setting(config: pytest.Config, key: str) -> Any:
@@ -72,22 +103,31 @@ def add_tests(session: pytest.Session, items: list[pytest.Item]) -> None:
     names = setting(session.config, "tests")
     if names is None:
         return
-    from raftkit.suite import find_tests, suites_dir  # slow to import
+    from raftkit.suite import find_tests  # slow to import
 
     found_files = {item.path.resolve() for item in items}
     tests = find_tests(names, suites_dir=suites_dir())
     for file, tests_of_file in groupby(tests, lambda test: Path(test.suite).resolve()):
-        if file not in found_files:
+        if file not in found_files and not _is_ignored(session.config, file):
             items += _collect(session, file, {test.id for test in tests_of_file})
+
+
+def _is_ignored(config: pytest.Config, file: Path) -> bool:
+    """Whether ``--ignore``, ``--ignore-glob`` or a conftest.py excludes a file. pytest's hook looks at no parent."""
+    ignored_paths = [Path(path).resolve() for path in config.getoption("ignore") or ()]
+    if any(file.is_relative_to(path) for path in ignored_paths):
+        return True
+    return bool(config.hook.pytest_ignore_collect(collection_path=file, config=config))
 
 
 def _collect(session: pytest.Session, file: Path, test_ids: set[str]) -> Iterator[pytest.Item]:
     from raftkit.pytest_plugin.collection import SuiteFile
-    from raftkit.suite import suites_dir
 
-    # raftkit's own suites lie outside pytest's root folder, where a file would get no name at all.
-    is_bundled = file.is_relative_to(suites_dir())
-    node_id = f"suites/{file.relative_to(suites_dir())}" if is_bundled else None
+    # A file outside pytest's root folder would get no name at all. These names also work as arguments.
+    if file.is_relative_to(suites_dir()):
+        node_id = f"suites/{file.relative_to(suites_dir())}"
+    else:
+        node_id = os.path.relpath(file, session.config.rootpath)
     collector = SuiteFile.from_parent(session, path=file, nodeid=node_id)
     items = [item for item in collector.collect() if item.run.test in test_ids]
     # pytest counts the items of these reports.

@@ -84,13 +84,13 @@ class ProjectSettings:
         return f"settings: {os.path.relpath(self.file)} ({', '.join(used_keys) or 'none used'})"
 
 
-def read_settings(command: str) -> ProjectSettings | None:
-    """Return the settings for a command in the current folder; None if there are none.
+def read_settings(command: str, folder: Path | None = None) -> ProjectSettings | None:
+    """Return the settings for a command in a folder, by default the current one; None if there are none.
 
     Raises:
         SettingsError: The file is not well formed, or has an unknown key or a wrong value, for whichever command.
     """
-    for file in settings_candidates(Path.cwd()):
+    for file in settings_candidates(folder or Path.cwd()):
         prefix = "" if file.name == OWN_SETTINGS else "tool.raftkit."
         table = _read_table(file)
         if table is None:

@@ -77,6 +77,10 @@ class _Library:
             return tests
         if is_code(name):
             raise SuiteError(f"`{name}` is not a test or suite", file="", advice=advice_on_code(name))
+        if "/" in name and os.path.isdir(name):
+            raise SuiteError(
+                f"the folder {name} has no suite", file="", advice="add one, or leave the folder out"
+            )
         if name.lower().endswith(SUITE_SUFFIXES) or "/" in name:
             return self.load(Path(name)).tests
         if (part := name[-2:]) in PARTS and (

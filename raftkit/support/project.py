@@ -14,10 +14,8 @@ OWN_SETTINGS = "raftkit.toml"
 PYPROJECT = "pyproject.toml"
 COMMANDS_WITH_SETTINGS = ("test", "gotest", "stress", "chaos", "explore", "shrink", "bisect")
 """The commands that read the settings. Each can have a table of its own."""
-_OUTER_MARKS = (".git", ".hg", OWN_SETTINGS)
-"""Nothing above a folder with one of these belongs to the project."""
-_INNER_MARKS = (PYPROJECT, "setup.py", "go.mod", "raft.py")
-"""These mark a project, too, but it may be a part of a larger one."""
+_REPOSITORY_MARKS = (".git", ".hg")
+_PROJECT_MARKS = (*_REPOSITORY_MARKS, OWN_SETTINGS, PYPROJECT, "setup.py", "go.mod", "raft.py")
 
 
 def settings_candidates(here: Path) -> Iterator[Path]:
@@ -37,11 +35,10 @@ def project_tops(here: Path) -> Iterator[Path]:
         # Many people keep their dot files in git. That does not make one project of all their folders.
         if home.is_relative_to(folder):
             return
-        if _has_any(folder, _OUTER_MARKS):
+        if _has_any(folder, _PROJECT_MARKS):
             yield folder
+        if _has_any(folder, (OWN_SETTINGS,)):
             return
-        if _has_any(folder, _INNER_MARKS):
-            yield folder
 
 
 def _has_any(folder: Path, names: tuple[str, ...]) -> bool:
@@ -49,9 +46,12 @@ def _has_any(folder: Path, names: tuple[str, ...]) -> bool:
 
 
 def _upward(here: Path) -> Iterator[Path]:
-    """Yield a folder and its parents, up to a shared one such as /tmp. There, any user could plant code to be run."""
-    yield here
-    for folder in here.parents:
-        if folder.stat().st_mode & stat.S_ISVTX:
+    """Yield a folder, and those of its parents that may belong to its project."""
+    for folder in (here, *here.parents):
+        # In a shared folder such as /tmp, any user could plant code to be run.
+        if folder != here and folder.stat().st_mode & stat.S_ISVTX:
             return
         yield folder
+        # A student's clone within the teacher's repository must not get the teacher's Raft.
+        if _has_any(folder, _REPOSITORY_MARKS):
+            return

@@ -80,11 +80,11 @@ def command_from_here(command: str, started_in: str) -> str:
     except ValueError:  # the stored command is damaged
         return command
     for place, word in enumerate(words):
-        words[place] = _word_from_here(word, started_in, is_implementation=words[place - 1] == "--impl")
+        words[place] = word_from_here(word, started_in, is_implementation=words[place - 1] == "--impl")
     return shlex.join(words)
 
 
-def _word_from_here(word: str, started_in: str, *, is_implementation: bool) -> str:
+def word_from_here(word: str, started_in: str, *, is_implementation: bool) -> str:
     """Return a word of a command with the path that it has here. Any word that names no file stays as it is."""
     if os.path.isabs(word):
         return word

@@ -13,7 +13,9 @@ from raftkit.cli.commands import make_app, run
 from raftkit.commands.gotest import command as gotest_command
 from raftkit.commands.test import last_failed, session
 from raftkit.commands.test.selection import select_tests
-from raftkit.model import SECOND, USUAL_MODE, Limits
+from raftkit.contract import locate
+from raftkit.course.names import SERVICE_NAMINGS, choose_service_naming
+from raftkit.model import SECOND, USUAL_MODE, Clock, Limits
 from raftkit.report.reported_result import repeat_command
 from raftkit.runs.batch import session as batch_session
 from raftkit.runs.batch.record.run_folder import repeat_gotest
@@ -62,7 +64,8 @@ def project(tmp_path, monkeypatch):
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(text)
     monkeypatch.chdir(tmp_path)
-    return tmp_path
+    yield tmp_path
+    choose_service_naming(SERVICE_NAMINGS[2022], is_in_service=False)
 
 
 @pytest.fixture
@@ -180,6 +183,8 @@ def test_an_earlier_session_keeps_its_options(options_of, line):
         repeat_command(["2A", "2B", "2C", "2D"], "src/tiny/node.py", 7, []),
         repeat_command(["tests/raft/kept.yaml"], "src/tiny/node.py", 7, []),
         repeat_gotest("TestBackup2B", "src/raft", 7, Limits(), USUAL_MODE),
+        repeat_gotest("TestBackup2B", "src/raft", 7, Limits(), replace(USUAL_MODE, clock=Clock.REAL)),
+        repeat_command(["kv"], "src/tiny/node.py", 7, []),
         "raftkit chaos --impl src/tiny/node.py --seeds 7",
     ],
 )
@@ -214,11 +219,33 @@ def test_gotest_runs_the_package_that_the_user_is_in(options_of, monkeypatch):
     options = options_of("gotest")
     assert (options.implementation, options.names) == ("../src/raft", [])
     assert "--total-limit" in options.given
+    assert options_of("gotest ../src/tiny").implementation == "."
     Path("../raftkit.toml").write_text("")
     assert options_of("gotest").implementation == ".."
     Path("../raftkit.toml").write_text('impl = "src/raft"')
     monkeypatch.chdir("../src/tiny")
     assert options_of("gotest").implementation == "."
+
+
+@pytest.mark.parametrize(
+    ("folder", "line"),
+    [("store", "test"), ("store", "test 3A"), (".", "test --impl store"), (".", "test kv")],
+)
+def test_the_settings_of_the_raft_do_not_hide_a_service(options_of, project, monkeypatch, folder, line):
+    Path("store").mkdir()
+    Path("store/kv.py").write_text("class KVServer: ...\nclass Clerk: ...\n")
+    monkeypatch.chdir(folder)
+    selection = select_tests(options_of(line))
+
+    assert all(test.clerks for test in selection.tests)
+    assert locate(selection.implementation).path == project / "store/kv.py"
+
+
+def test_a_clone_within_the_project_has_its_own_raft(monkeypatch):
+    Path("tests/alice/.git").mkdir(parents=True)
+    monkeypatch.chdir("tests/alice")
+
+    assert read_settings("test") is None
 
 
 def test_the_nearest_file_wins_and_other_tools_files_are_passed_over(project, monkeypatch):

@@ -35,7 +35,11 @@ def find(tmp_path):
         ({"pyproject.toml": "", "node.py": NODE, "tests/mock.py": NODE}, "tests", "../node.py"),
         ({".git/HEAD": "", "tests/mine.py": NODE}, "tests", "mine.py"),
         ({".git/HEAD": "", "node.py": NODE, "docs/pyproject.toml": ""}, "docs", "../node.py"),
-        ({".git/HEAD": "", "tiny/node.py": NODE, "tiny/rpc/stubs.py": UNFIT}, "tiny/rpc", "../node.py"),
+        (
+            {".git/HEAD": "", "tiny/node.py": f"from .rpc import stubs\n{NODE}", "tiny/rpc/stubs.py": UNFIT},
+            "tiny/rpc",
+            "../node.py",
+        ),
         ({".git/HEAD": "", "tiny/node.py": NODE, "scripts/plot.py": PLOT}, "scripts", "../tiny/node.py"),
         ({"raft.py": RAFT, "week2/node.py": NODE}, "week2", "node.py"),
         ({"go.mod": "module lab\n", "raft/raft.go": GO, "mr/worker.go": "package mr\n"}, "mr", "../raft"),
@@ -66,6 +70,7 @@ def test_no_code_is_taken_from_a_folder_that_all_users_share(find, tmp_path):
         ({"src/tiny/node.py": BROKEN_NODE}, "."),
         ({".git/HEAD": "", "src/tiny/node.py": BROKEN_NODE}, "tests"),
         ({".git/HEAD": "", "src/tiny/node.py": BROKEN_NODE, "week1/raft.py": RAFT}, "src"),
+        ({"src/tiny/node.py": BROKEN_NODE, "raft.py": RAFT}, "src"),
     ],
 )
 def test_a_syntax_error_is_reported_with_its_line(find, tmp_path, files, folder):
@@ -80,6 +85,7 @@ def test_a_syntax_error_is_reported_with_its_line(find, tmp_path, files, folder)
     [
         ({".git/HEAD": "", "app/peer.py": UNFIT}, "docs"),
         ({".git/HEAD": "", "app/peer.py": UNFIT, "old/raft.py": RAFT}, "app"),
+        ({"app/peer.py": UNFIT, "raft.py": RAFT}, "app"),
     ],
 )
 def test_no_other_raft_passes_in_the_place_of_an_unfit_one(find, files, folder):

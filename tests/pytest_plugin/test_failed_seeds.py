@@ -46,6 +46,7 @@ def test_a_failure_keeps_its_seed_until_it_is_fixed(run, workers):
     assert run("--lf", *workers) == (0, [(name, NEW_SEED, "passed") for name in ("First", "Second", "Third")])
 
 
+@pytest.mark.nightly
 def test_each_failure_of_several_seeds_has_its_own(run):
     run("--seeds", "4..6")
     code, runs = run("--lf")
@@ -55,6 +56,7 @@ def test_each_failure_of_several_seeds_has_its_own(run):
     run.result.stdout.fnmatch_lines(["raftkit: raft.py, seeds 5..6"])
 
 
+@pytest.mark.nightly
 def test_failed_first_gives_all_tests_the_old_seed(run):
     run("--seed", "5")
     assert run("--ff") == (1, [("Second", 5, "failed"), ("First", 5, "passed"), ("Third", 5, "passed")])
@@ -66,6 +68,7 @@ def test_an_option_that_implies_stepwise_keeps_the_seed(run, option):
     assert ("Second", 5, "failed") in run(option)[1]
 
 
+@pytest.mark.nightly
 def test_the_seed_of_a_removed_test_is_forgotten(run):
     run("--seed", "5")
     suite = run.folder / "2A.yaml"

@@ -40,6 +40,26 @@ def test_arguments_replace_the_settings_tests(collect):
     assert collect("suites/2B.yaml::TestBackup2B") == ["TestBackup2B"]
 
 
+def test_pytests_own_options_win(collect):
+    Path("../raftkit.toml").write_text(SETTINGS + 'k = "First"')
+
+    assert collect() == ["test_append", "TestFirst2A"]
+    assert collect("-k", "BasicAgree") == ["TestBasicAgree2B"]
+    assert collect("--ignore", "../2A.yaml") == ["test_append"]
+
+
+def test_a_suite_above_pytests_root_folder_is_named_by_its_path(collect):
+    assert "TestFirst2A" not in collect("--deselect", "../2A.yaml::TestFirst2A")
+
+
+def test_outside_a_project_no_other_raft_runs_its_suites(collect, pytester, monkeypatch):
+    suite = Path("../2A.yaml").resolve()
+    monkeypatch.chdir(pytester.path)
+
+    assert pytester.runpytest_inprocess("--co", suite).ret == pytest.ExitCode.INTERRUPTED
+    assert "TestFirst2A" in collect(suite, "--impl", "reference")
+
+
 def test_a_suite_that_pytest_finds_runs_once(collect, monkeypatch):
     monkeypatch.chdir("..")
 

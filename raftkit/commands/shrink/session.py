@@ -35,6 +35,7 @@ from raftkit.runs.past.replay import plan_replay
 from raftkit.support.exit_codes import Exit
 from raftkit.support.output_files import free_path
 from raftkit.support.paths import impls_dir, relative_path
+from raftkit.support.run_names import word_from_here
 from raftkit.support.text import pluralize, sanitize_line
 
 # -- Shrinking one failure
@@ -195,7 +196,9 @@ def _kept(options: ShrinkOptions, screen: Screen) -> ShrinkTarget:
     failure = plan_replay(find_run(options.run), named=named, spec=spec)
     for change in failure.changes:
         screen.line(f"note: {sanitize_line(change)}")
-    return ShrinkTarget(request=failure.request, named=failure.named, sound=sound_for(failure.request))
+    # The session may have begun in another folder of the project.
+    named = named or word_from_here(failure.named, failure.kept.started_in, is_implementation=True)
+    return ShrinkTarget(request=failure.request, named=named, sound=sound_for(failure.request))
 
 
 def _named(options: ShrinkOptions) -> ShrinkTarget:

@@ -7,7 +7,7 @@ from raftkit.support.text import format_count, pluralize, sanitize_line
 
 HELP = "see `raftkit docs findings`"
 DETAILS = "see `raftkit runs show`"
-NONE_CHOSEN = "none of the runs selected for checking passed"
+NONE_CHOSEN = "no passing run was selected for checking"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

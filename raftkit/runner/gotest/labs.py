@@ -29,7 +29,7 @@ def find_package(spec: str, *, impls: Path, lab: str = "") -> Package:
     Raises:
         ContractError: There is none, or it has no tests.
     """
-    if "/" in lab or lab in (".", ".."):
+    if is_path(lab):
         return find_package(os.path.join(spec, lab), impls=impls)
     found = _service_at(Path(os.path.expanduser(spec))) or _raft_at(spec, impls)
     if lab:
@@ -64,9 +64,14 @@ def folder_with_lab() -> str:
     return next((os.path.relpath(top) for top in tops if go_labs(top)), ".")
 
 
+def is_path(word: str) -> bool:
+    """Whether an argument is the path of a package, as `go test` takes it."""
+    return "/" in word or word in (".", "..")
+
+
 def names_a_lab(word: str) -> bool:
     """Whether an argument stands for a package. A test or a part has no such name."""
-    return "/" in word or word in (".", "..") or shared_name(word) in (*LABS, *MAPREDUCE)
+    return is_path(word) or shared_name(word) in (*LABS, *MAPREDUCE)
 
 
 def is_service(package: Package) -> bool:

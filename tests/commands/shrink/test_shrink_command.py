@@ -97,6 +97,10 @@ def test_of_a_run_the_first_that_failed_is_shrunk(raftkit: Raftkit) -> None:
     assert refused.returncode == 4
     assert "does not fail with mine.py and seed 1: it ends as vacuous" in refused.stderr
 
+    Path("docs").mkdir()
+    from_subfolder = run_raftkit("shrink", "--for", "1ms", "-j", "1", cwd=Path("docs").resolve())
+    assert " --impl ../mine.py " in from_subfolder.stdout
+
 
 @pytest.mark.nightly
 def test_what_is_found_does_not_depend_on_how_many_run_at_a_time(raftkit: Raftkit) -> None:

@@ -62,7 +62,7 @@ def screen_of(progress):
         ((MESSAGES,), 1, "checked no state invariants, only the messages of 1 run"),
         ((NOTHING,), 0, "checked no state invariants: no Make\n"),
         ((NOTHING, TESTER), 0, "checked no state invariants: no Make\n"),
-        ((), 0, "checked no state invariants: none of the runs selected for checking passed\n"),
+        ((), 0, "checked no state invariants: no passing run was selected for checking\n"),
     ],
 )
 def test_the_line_and_the_report_count_what_was_checked(tmp_path, checks, runs, line):

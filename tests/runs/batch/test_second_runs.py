@@ -124,6 +124,11 @@ def test_the_whole_test_checks_what_is_needed_and_a_share_that_the_seed_deals_ou
     assert 1 < len(chosen(1)) <= 10
 
 
+def test_of_a_few_tests_the_cheapest_is_checked():
+    results = [passed("Long", events=2000), passed("Short", events=1000)]
+    assert choose_checked(results, []) == results[1:]
+
+
 @pytest.mark.parametrize(("check_seconds", "expected"), [(0, 990), (100, 990 * 1.2)])
 def test_the_time_left_does_not_take_the_early_checks_for_the_rule(
     tmp_path, monkeypatch, check_seconds, expected
