@@ -50,7 +50,7 @@ def test_a_guide_quotes_what_its_commands_print(tmp_path, guide):
 def test_the_teacher_grades_and_regrades(tmp_path):
     """With one test in the place of the four parts. The code is ours, so it needs no sandbox."""
     rubric, decision = blocks("teacher", "yaml")
-    preview, grade, resume = "".join(blocks("teacher", "sh")).splitlines()
+    _new, preview, grade, resume = "".join(blocks("teacher", "sh")).splitlines()
     (tmp_path / "rubric.yaml").write_text(re.sub("parts: .*", "parts: {TestInitialElection2A: 100}", rubric))
 
     def download(**submissions):
