@@ -252,6 +252,7 @@ def test_with_resume_each_option_that_would_change_the_runs_is_refused(batch):
         "--workload": "kv",
         "--service": "plain",
         "--parts": "reads",
+        "--profile": "library",
     }
     values |= {
         "--nemesis": "crash",
