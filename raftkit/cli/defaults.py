@@ -65,8 +65,8 @@ class CommandWithSettings(HelpCommand):
     def _defaults(self, settings: ProjectSettings, typed_values: dict[str, Any]) -> dict[str, Any]:
         """Return the defaults by the names of their parameters, and print which settings they are."""
         parameters = self._parameter_names()
-        for key in sorted(settings.own_keys - parameters.keys()):
-            raise settings.refusal(key, f"raftkit {self.name} has no such setting")
+        if keys_without_option := settings.own_keys - parameters.keys():
+            raise settings.refusal(min(keys_without_option), f"raftkit {self.name} has no such setting")
         typed = {key for key, name in parameters.items() if typed_values.get(name)}
         if self.name == "gotest" and typed_values.get("names"):
             typed.add("tests")
@@ -97,6 +97,7 @@ def _overruled(command: str, typed: set[str]) -> set[str]:
     for option in typed:
         keys.update(table.get(option, ()))
     if any(form <= typed for form in REPEAT_FORMS.get(command, ())):
+        # The jobs change no run. A profile skips no named test, and a line with a whole part gives its own profile.
         keys |= KEYS - {"profile", "jobs"}
     if command == "shrink" and "test" not in typed:
         keys.add("impl")  # a stored failure names its own

@@ -23,9 +23,11 @@ def settings_candidates(here: Path) -> Iterator[Path]:
     for folder in _upward(here):
         if os.path.isfile(folder / OWN_SETTINGS):
             yield folder / OWN_SETTINGS
-        # Most such files are of other tools alone. They are not parsed, and their mistakes are none of our business.
-        if os.path.isfile(folder / PYPROJECT) and "raftkit" in (read_beginning(folder / PYPROJECT) or ""):
-            yield folder / PYPROJECT
+        if os.path.isfile(folder / PYPROJECT):
+            text = read_beginning(folder / PYPROJECT)
+            # Most such files are only for other tools, and are not parsed. One that cannot be read may have settings.
+            if text is None or "raftkit" in text:
+                yield folder / PYPROJECT
 
 
 def project_tops(here: Path) -> Iterator[Path]:

@@ -132,6 +132,29 @@ def test_a_profile_skips_only_the_labs_tests_that_are_not_named(options_of):
     assert ("2B", "TestBackup2B") in chosen(options_of("test 2A TestBackup2B"))
 
 
+def test_a_library_is_spared_what_only_the_lab_demands(options_of):
+    left_out = set(chosen(options_of("test 2A 2B 2C 2D --profile lab"))) - set(
+        chosen(options_of("test 2A 2B 2C 2D"))
+    )
+
+    assert {test_id for _, test_id in left_out} == {
+        "TestRPCBytes2B",
+        "TestBackup2B",
+        "TestCount2B",
+        "TestFigure8Unreliable2C",
+    }
+
+
+def test_a_file_that_cannot_be_read_is_not_passed_over(monkeypatch):
+    def refuse(*arguments, **keywords):
+        raise PermissionError(13, "Permission denied")
+
+    with monkeypatch.context() as patch:
+        patch.setattr(Path, "open", refuse)
+        with pytest.raises(SettingsError):
+            read_settings("test")
+
+
 def test_stress_plans_the_settings_tests(options_of):
     from raftkit.commands.stress.command import StressCommand
 
