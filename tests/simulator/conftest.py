@@ -23,10 +23,11 @@ class Lab:
         self.printed: list[str] = []
         self._closing: list[Callable[[], None]] = []
 
-    def kernel(self, seed: str = "7", step_ns: int = 0) -> Kernel:
+    def kernel(self, seed: str = "7", step_ns: int = 0, has_quick_steps: bool = False) -> Kernel:
         kernel = Kernel(
             seed,
             step_ns=step_ns,
+            has_quick_steps=has_quick_steps,
             on_error=lambda task, error: self.errors.append((task.name, error)),
             on_spin=self.spins.append,
         )

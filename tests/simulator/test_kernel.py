@@ -117,6 +117,22 @@ def test_a_timer_fires_on_time_while_steps_are_due(lab: Any) -> None:
     assert at == [1_500]
 
 
+def test_quick_steps_take_almost_no_time_but_an_endless_loop_moves_the_clock(lab: Any) -> None:
+    kernel = lab.kernel(step_ns=10_000, has_quick_steps=True)
+    moments = []
+
+    def spin() -> None:
+        while True:
+            moments.append(kernel.now_ns)
+            kernel.sleep(0)
+
+    kernel.spawn(spin, name="spinner")
+    kernel.run_until(100_000_000)
+    assert moments[5_000] == 50_000
+    assert moments[-1] - moments[-2] == 10_000
+    assert 19_990 < len(moments) < 20_010
+
+
 def test_next_ns_counts_timers_before_a_delayed_step(lab: Any) -> None:
     """What can happen first is what counts, be it a timer or a step."""
     kernel = lab.kernel(step_ns=1_000)
