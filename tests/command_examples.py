@@ -31,6 +31,7 @@ COMMANDS = [
     ("chaos show 1", 0, "TestChaos:"),
     ("explore 2A --impl reference --servers 2 --faults 0 -j 1", 0, "runs failed"),
     ("bisect forgets_its_log.py reference weather.yaml::TestCalm --seeds 1 -j 1", 0, "fixed"),
+    ("perf TestFailoverPerf --impl reference --seeds 1 -j 1", 0, "failover (ms)"),
     ("zoo forgets_its_log --columns lab -n 1 -j 1", 0, "TestPersist12C"),
     ("grade class --rubric rubric.yaml -o grades --trust -j 1", 0, "10 of 10"),
     (f"test {ELECTION} --impl sound/sends_without_waiting.py --seed 1 -j 1", 0, "PASS  1 passed"),

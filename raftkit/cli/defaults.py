@@ -105,7 +105,9 @@ def _overruled(command: str, typed: set[str]) -> set[str]:
 
 
 def _unfit(command: str, typed_values: dict[str, Any], settings: ProjectSettings) -> set[str]:
-    """Return the keys that do not count because the user means other code than the project's Raft."""
+    """Return the keys that do not count because the user means other code or tests than the project's."""
+    if command == "perf":
+        return {"tests"} - settings.own_keys  # the project's tests are no workloads
     names = typed_values.get("names") or ()
     if command != "gotest":
         from raftkit.runs.service_settings import keys_unfit_for_service  # slow to import

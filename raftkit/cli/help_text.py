@@ -21,15 +21,15 @@ STUDENTS_COMMANDS = {
 }
 OTHER_COMMANDS = {
     "Teach": ("grade", "grade init-gradescope", "zoo"),
-    "More": ("bisect", "chaos show", "diff", "export", "linearizable", "runs", "suites"),
+    "More": ("perf", "bisect", "chaos show", "diff", "export", "linearizable", "runs", "suites"),
 }
-FULL_HELP_ROWS = 45
+FULL_HELP_ROWS = 46
 """A terminal with fewer rows gets the short list of commands, so that the first ones stay on the screen."""
 
 RARELY_USED = "Rarely used"
 OPTION_GROUPS = {
     "What to run": "--impl -k -run --profile --no-storm --last-failed --collect-only --seed --seeds --runs "
-    "--neighbourhood --columns --mutants --rubric --roster --resume --dry-run",
+    "--against --neighbourhood --columns --mutants --rubric --roster --resume --dry-run",
     "Cluster and faults": "--servers --workload --service --nemesis --without --parts --harsh --commands --faults "
     "--only --all-timeouts --later-timeouts",
     "Which lines to show": "--just --ignore --server --term --from --to --around-failure --grep",
@@ -41,13 +41,14 @@ OPTION_GROUPS = {
     "Limits": "--test-limit --total-limit --cpu-limit --memory-limit",
     RARELY_USED: "--share --join --again --trust --trust-go --condition --preempt --disk --no-held-calls "
     "--replace-persister --check-determinism --dask --sequential --apart --clock --clock-factor --schedule "
-    "--durations --keep --archive --color --pager --width",
+    "--latency --durations --keep --archive --color --pager --width",
 }
 """Each heading, with its options by their longest names."""
 OTHER_HEADINGS = {
     ("logs", "--columns"): "Output",
     ("logs", "--log-level"): "Which lines to show",
     ("gotest", "--harsh"): "What to check",
+    ("perf", "--latency"): "What to run",
     ("grade", "--fail-on-warnings"): RARELY_USED,
 }
 """Where an option means something else in one command."""

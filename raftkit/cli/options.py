@@ -100,6 +100,7 @@ DiskOption = Annotated[DiskModel | None, typer.Option(metavar="WHICH", help=RUN_
 ClockFactorOption = Annotated[
     int, typer.Option(metavar="N", min=1, max=LARGEST_CLOCK_FACTOR, help=RUN_OPTIONS["--clock-factor"])
 ]
+LatencyOption = Annotated[str, typer.Option(metavar="TIME", help=RUN_OPTIONS["--latency"])]
 ScheduleOption = Annotated[
     int,
     typer.Option(

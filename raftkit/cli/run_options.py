@@ -18,6 +18,7 @@ from raftkit.cli.options import (
     ImplOption,
     IsolateOption,
     JobsOption,
+    LatencyOption,
     MemoryLimitOption,
     OraclesOption,
     PreemptOption,
@@ -27,11 +28,13 @@ from raftkit.cli.options import (
     TestLimitOption,
     is_typed,
     log_level,
+    parse_option,
 )
 from raftkit.cli.output_options import JsonOption, JunitOption, refuse_same_file
 from raftkit.errors import RaftkitError, refuse_other_simulator
 from raftkit.model import SIMULATOR_VERSION, Clock, OracleSet, RunMode
 from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
+from raftkit.support.option_values import parse_latency
 from raftkit.support.output_files import remove_reports
 
 
@@ -143,6 +146,7 @@ class SuiteOptions:
     ] = False
     race: RaceOption = False
     clock_factor: ClockFactorOption = 1
+    latency: LatencyOption = ""
     disk: DiskOption = None
     log_level: Annotated[str | None, typer.Option(metavar="LEVEL", help=RUN_OPTIONS["--log-level"])] = None
 
@@ -158,6 +162,7 @@ class SuiteOptions:
             replace_persister=self.replace_persister,
             race=self.race,
             clock_factor=self.clock_factor,
+            latency=parse_option("--latency", parse_latency, self.latency),
             disk=self.disk,
             log_level=log_level(self.log_level),
         )

@@ -22,7 +22,7 @@ from raftkit.pytest_plugin.project import setting
 from raftkit.runs.options import USUAL_LIMITS
 from raftkit.runs.test_session.settings import Settings
 from raftkit.support.machine_faults import fault_of
-from raftkit.support.option_values import nanoseconds, parse_duration, parse_seeds, parse_size
+from raftkit.support.option_values import nanoseconds, parse_duration, parse_latency, parse_seeds, parse_size
 from raftkit.support.output_files import OutputFile, make_folder, parse_output_path, refusal_of
 from raftkit.support.output_kinds import JSON_REPORT
 from raftkit.support.paths import impls_dir
@@ -75,6 +75,7 @@ def parse_settings(config: pytest.Config, session_folder: Path) -> Settings:
 
 def _mode(config: pytest.Config) -> RunMode:
     disk = given_value(config, "--disk")
+    latency = given_value(config, "--latency")
     return RunMode(
         isolate=bool(given_value(config, "--isolate")),
         apart=bool(given_value(config, "--apart")),
@@ -87,6 +88,7 @@ def _mode(config: pytest.Config) -> RunMode:
         fail_on_remarks=bool(given_value(config, "--fail-on-warnings")),
         disk=DiskModel(disk) if disk else None,
         clock_factor=_clock_factor(given_value(config, "--clock-factor")),
+        latency=_parse("--latency", parse_latency, latency) if latency else None,
         log_level=_log_level(config),
     )
 

@@ -24,6 +24,7 @@ _METAVARS = {
     "--total-limit": "TIME",
     "--cpu-limit": "TIME",
     "--memory-limit": "SIZE",
+    "--latency": "TIME",
     "--trace-dir": "DIR",
     "--result-json": "FILE",
 }

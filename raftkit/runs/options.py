@@ -7,7 +7,7 @@ from msgspec import UNSET
 from raftkit.model import SECOND, Clock, Limits, OracleSet, RunMode
 from raftkit.model.harshness import Harshness
 from raftkit.model.log_levels import log_level_text
-from raftkit.support.option_values import duration_text, size_text, whole_number
+from raftkit.support.option_values import duration_text, latency_text, size_text, whole_number
 
 WHICH_ORACLES = (
     "Which checks to run. lab: only the checks that the course's tests make. all: also check every message "
@@ -41,6 +41,8 @@ RUN_OPTIONS = {
     "repeated.",
     "--clock-factor": "Make the servers' clocks run N times as fast. Use this if your election timeouts are "
     "longer than about a second.",
+    "--latency": "Add this one-way delay to every message, such as 5ms. With a range, such as 5ms..10ms, each "
+    "message gets a random delay. Without it, a message takes 0.05 to 0.5 ms.",
     "--disk": "What a crash does to the files of a Raft that has its own storage. kill: every finished write "
     "survives. power: writes that were not synced can be lost. posix: like power, but with fewer "
     "guarantees; for example, a new file can vanish unless its folder was synced. Default: power in the suite "
@@ -121,6 +123,8 @@ def mode_options(mode: RunMode) -> list[str]:
         "--fail-on-warnings": mode.fail_on_remarks,
     }
     options = [name for name, is_chosen in chosen.items() if is_chosen]
+    if mode.latency is not None:
+        options.append(f"--latency={latency_text(mode.latency)}")
     if mode.log_level is not UNSET:
         options.append(f"--log-level={log_level_text(mode.log_level)}")
     return options

@@ -11,6 +11,7 @@ from typing import Any, get_args
 
 from raftkit.errors import SuiteError
 from raftkit.model import NEEDS, SIMULATOR_VERSION
+from raftkit.model.metrics import METRICS
 from raftkit.oracles import FACTS, ORACLES
 from raftkit.stored.suites import upgrade_test
 from raftkit.suite import steps as _steps  # registers every step
@@ -509,6 +510,7 @@ _TEST_FIELDS: dict[str, Callable[[YamlNode], Any]] = {
     "ruled_out_by": lambda node: words(node, tuple(FACTS)),
     "not_judged_by": lambda node: words(node, tuple(ORACLES)),
     "judged_by": lambda node: word(node, get_args(Judgement)),
+    "measures": lambda node: words(node, tuple(METRICS)),
     "voters": lambda node: node,
     "timeouts": lambda node: node,
     "background": lambda node: node,

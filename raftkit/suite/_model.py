@@ -7,6 +7,7 @@ from typing import Literal, TypeAlias
 from raftkit.cluster import TimeoutOrder
 from raftkit.cluster.raft_group import SNAPSHOT_EVERY
 from raftkit.model import DISK, DiskModel, RunMode
+from raftkit.model.metrics import METRICS
 from raftkit.suite._background_faults import BackgroundFault
 from raftkit.suite._fields import expressions_of
 from raftkit.suite._step import Step, StepTrait, steps_with
@@ -57,6 +58,7 @@ class Test:
         must_happen: Facts without which a pass proves nothing.
         ruled_out_by: Facts by which a sound design rules out what it is about.
         judged_by: Whether its own checks can fail it, or only what is wrong whatever the network does.
+        measures: The metrics that ``raftkit perf`` takes from its runs.
         other_sizes: Other numbers of servers, for an app that has no choice. It then runs ``other_steps``.
         variants: What it is for the Go labs of some years.
         edition: In such a variant, its key in the suite's ``editions``.
@@ -96,6 +98,7 @@ class Test:
     ruled_out_by: tuple[str, ...] = ()
     not_judged_by: tuple[str, ...] = ()
     judged_by: Judgement = "all"
+    measures: tuple[str, ...] = tuple(METRICS)
     steps: tuple[Step, ...]
     other_sizes: tuple[int, ...] = ()
     other_steps: tuple[Step, ...] = ()

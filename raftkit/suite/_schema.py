@@ -8,6 +8,7 @@ import json
 from typing import Any, get_args
 
 from raftkit.model import NEEDS, TIMEOUT_LENGTHS
+from raftkit.model.metrics import METRICS
 from raftkit.oracles import FACTS, ORACLES, describe_oracle, explain_fact
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import AT, PAUSE
@@ -303,6 +304,10 @@ def _test() -> Schema:
                 {"enum": list(get_args(Judgement))},
                 "With `all` (default), any check can fail the test. With `safety`, only safety violations and "
                 "errors in the code (exceptions, deadlocks) can; other failed checks make the run vacuous.",
+            ),
+            "measures": _described(
+                {"type": "array", "minItems": 1, "items": {"enum": list(METRICS)}},
+                "The [metrics](perf.md#metrics) that `raftkit perf` takes from this test. Default: all.",
             ),
             "steps": _described(_STEPS, "The steps, in order."),
         },

@@ -185,7 +185,7 @@ _OTHER_NAMES = {
         "wait_leader",
         "leader",
     ),
-    "agree": ("commit", "submit", "propose", "write", "put", "set", "append_entry", "replicate", "send"),
+    "agree": ("commit", "propose", "write", "put", "set", "append_entry", "replicate", "send"),
     "sleep": ("wait", "pause"),
     "check": ("assert", "expect", "verify"),
     "repeat": ("loop", "for", "while"),

@@ -3,7 +3,7 @@
 import os
 import re
 
-from raftkit.model import SECOND
+from raftkit.model import MS, SECOND
 
 SEEDS_LIMIT = 100_000
 """More seeds than this in one run is a typing mistake."""
@@ -23,6 +23,8 @@ _SIZES = {
 }  # fmt: skip
 _SHOWN_SIZES = ("GiB", "GB", "MiB", "MB", "KiB", "KB")
 _NUMBER_UNIT = re.compile(r"(\d+(?:\.\d+)?|\.\d+)\s*([a-z]*)")
+_LATENCY = re.compile(r"(?:([0-9]+(?:\.[0-9]+)?) ?(us|ms|s)? ?(?:\.\.|-) ?)?([0-9]+(?:\.[0-9]+)?) ?(us|ms|s)")
+_LATENCY_UNITS = {"us": 1_000, "ms": MS, "s": SECOND}
 
 
 def draw_seed() -> int:
@@ -58,6 +60,31 @@ def parse_duration(text: str) -> float:
 def duration_text(seconds: float) -> str:
     """Return seconds as ``parse_duration`` reads them."""
     return f"{seconds:.6f}".rstrip("0").rstrip(".") + "s"
+
+
+def parse_latency(text: str) -> tuple[int, int]:
+    """Return the two ends of ``5ms`` or ``5ms..10ms``, in nanoseconds. ``5..10ms`` and ``5-10ms`` are that range, too.
+
+    Raises:
+        ValueError: It is something else, or out of range.
+    """
+    match = _LATENCY.fullmatch(text.strip().lower())
+    if match is None:
+        raise ValueError(f"{text!r} is not a latency: write 5ms, 200us or 5ms..10ms")
+    low, low_unit, high, high_unit = match.groups()
+    low_ns = float(low or high) * _LATENCY_UNITS[low_unit or high_unit]
+    high_ns = float(high) * _LATENCY_UNITS[high_unit]
+    if low_ns > high_ns:
+        raise ValueError(f"{text!r} is in the wrong order: write the shorter time first")
+    if high_ns > SECOND:
+        raise ValueError(f"{text!r} is out of range: write at most 1s")
+    return round(low_ns), round(high_ns)
+
+
+def latency_text(latency: tuple[int, int]) -> str:
+    """Return a latency as ``parse_latency`` reads it."""
+    ends = [f"{ns / MS:.6f}".rstrip("0").rstrip(".") + "ms" for ns in dict.fromkeys(latency)]
+    return "..".join(ends)
 
 
 def parse_size(text: str) -> int:

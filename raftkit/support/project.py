@@ -12,7 +12,7 @@ from raftkit.support.suite_files import read_beginning
 
 OWN_SETTINGS = "raftkit.toml"
 PYPROJECT = "pyproject.toml"
-COMMANDS_WITH_SETTINGS = ("test", "gotest", "stress", "chaos", "explore", "shrink", "bisect")
+COMMANDS_WITH_SETTINGS = ("test", "gotest", "stress", "chaos", "explore", "shrink", "bisect", "perf")
 """The commands that read the settings. Each can have a table of its own."""
 _REPOSITORY_MARKS = (".git", ".hg")
 _PROJECT_MARKS = (*_REPOSITORY_MARKS, OWN_SETTINGS, PYPROJECT, "setup.py", "go.mod", "raft.py")

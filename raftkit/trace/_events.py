@@ -274,7 +274,8 @@ class TimeoutDrawn(Event, frozen=True, tag="timeout_drawn"):
 
 class Started(Event, frozen=True, tag="started", omit_defaults=True):
     """The test or a client gave a server a command. ``accepted`` is true if the server accepted it as leader. In a
-    lab's own test, ``operation`` is the clerk's call."""
+    test of a suite, ``asked_ns`` is when the call of ``start`` began. In a lab's own test, ``operation`` is the clerk's
+    call."""
 
     server: int
     command: Any
@@ -282,6 +283,7 @@ class Started(Event, frozen=True, tag="started", omit_defaults=True):
     term: int
     accepted: bool
     operation: int | None = None
+    asked_ns: int | None = None
 
 
 class StateRead(Event, frozen=True, tag="state_read"):

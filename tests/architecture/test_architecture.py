@@ -24,6 +24,7 @@ COMMANDS = (
     "needs",
     "stress",
     "bisect",
+    "perf",
     "when_decided",
     "explore",
     "debug",

@@ -19,6 +19,7 @@ COMMANDS = [
     (f"stress {TEST} --impl {{go}} --seeds 1..2 -j 1", 0, "PASS  2 runs"),
     ("chaos --impl {go} --seeds 1 --servers 2 --workload plain --nemesis lossy -j 1", 0, "PASS  1 run"),
     (f"bisect forgets {{go}} {TEST} --seeds 1 -j 1", 0, "fixed"),
+    ("perf TestFailoverPerf --impl {go} --seeds 1 -j 1", 0, "failover (ms)"),
     (f"why {FAILURE}", 0, "persistence.go"),
     (f"replay {FAILURE}", 0, "REPEATED"),
     (f"shrink {FAILURE} --for 1s -j 1 -o small.yaml", 0, "written   small.yaml"),

@@ -69,7 +69,7 @@ def test_all_commands_fit_on_a_terminal_of_24_rows(
 
 
 @pytest.mark.parametrize(
-    "name", ["test", "gotest", "stress", "chaos", "explore", "bisect", "zoo", "grade", "logs"]
+    "name", ["test", "gotest", "stress", "chaos", "explore", "bisect", "perf", "zoo", "grade", "logs"]
 )
 def test_each_option_of_a_long_list_has_a_heading(name: str) -> None:
     found = headings(help_of(name))

@@ -42,6 +42,7 @@ COMMANDS = {
     "stress": ("weather.yaml::TestCalm --impl forgets_its_log.py --seeds 1 -j 1", 1),
     "chaos": ("--impl reference --seeds 1 --servers 2 --workload plain --nemesis lossy -j 1 --keep all", 0),
     "bisect": ("forgets_its_log.py reference weather.yaml::TestCalm --seeds 1 -j 1", 0),
+    "perf": ("TestCatchUpPerf --impl reference --seeds 1 -j 1", 0),
     "explore": ("2A --impl skeleton --servers 2 --faults 0 -j 1", 1),
     "shrink": (f"{FAILURE} --for 1s -j 1", 0),
     "timeline": (FAILURE, 0),

@@ -24,6 +24,7 @@ def _in_an_empty_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None
         STRESS,
         ["chaos", "--impl", "reference", "-n", "1", "-o", "out"],
         ["bisect", "reference", "skeleton", "TestInitialElection2A", "-n", "1", "-o", "out"],
+        ["perf", "--impl", "reference", "-n", "1", "-o", "out"],
         ["zoo", "forgets_its_log", "-o", "out"],
     ],
     ids=lambda command: command[0],

@@ -1,5 +1,7 @@
 """Option values: what is accepted, and that a refusal says what is."""
 
+from random import Random
+
 import pytest
 
 from raftkit.pytest_plugin.options import are_wanted
@@ -7,7 +9,9 @@ from raftkit.support.option_values import (
     DRAWN_SEED,
     draw_seed,
     duration_text,
+    latency_text,
     parse_duration,
+    parse_latency,
     parse_seed,
     parse_seeds,
     parse_size,
@@ -29,6 +33,37 @@ def test_durations_carry_units(text: str, seconds: float) -> None:
 def test_a_wrong_duration_is_told_what_is_right(text: str) -> None:
     with pytest.raises(ValueError, match=r"write (120s, 2m, 1.5h or 500ms|something from 1ms to 2700h)"):
         parse_duration(text)
+
+
+@pytest.mark.parametrize(
+    ("text", "microseconds"),
+    [
+        ("5ms", (5_000, 5_000)),
+        ("15 MS", (15_000, 15_000)),
+        ("0ms", (0, 0)),
+        ("200us..0.5ms", (200, 500)),
+        ("5..10ms", (5_000, 10_000)),
+        ("5-10ms", (5_000, 10_000)),
+        ("1s", (1_000_000, 1_000_000)),
+    ],
+)
+def test_a_latency_is_a_time_or_a_range(text, microseconds):
+    assert parse_latency(text) == tuple(1_000 * end for end in microseconds)
+
+
+@pytest.mark.parametrize(
+    "text", ["5", "-5ms", "10ms..5ms", "2s", "5ms..", "5ms..10", "9" * 400 + "ms", "nan"]
+)
+def test_a_wrong_latency_is_refused(text):
+    with pytest.raises(ValueError, match=": write "):
+        parse_latency(text)
+
+
+def test_each_latency_is_read_as_it_is_written():
+    random = Random(1)
+    for _ in range(500):
+        latency = tuple(sorted(random.randrange(10 ** random.randint(1, 9)) for _ in range(2)))
+        assert parse_latency(latency_text(latency)) == latency
 
 
 @pytest.mark.parametrize(

@@ -211,8 +211,8 @@ def _keys(defects: Sequence[Defect], implementation: str) -> frozenset[FailureKe
 
 
 def _is_like_course(storm: _Storm) -> bool:
-    """The course's labs have no optional parts, no files of their own, and no clocks of another speed."""
+    """The course's labs have no optional parts, no files of their own, no clocks of another speed, and no latency."""
     test, mode = storm.test, storm.plan.request.mode
     has_optional_part = bool(test.needs) or test.voters is not None
     tests_files = test.part == DISK or test.disk_in(mode) is not DiskModel.KILL
-    return not has_optional_part and not tests_files and mode.clock_factor == 1
+    return not has_optional_part and not tests_files and mode.clock_factor == 1 and mode.latency is None

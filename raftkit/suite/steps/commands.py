@@ -14,6 +14,7 @@ from raftkit.suite._fields import Fielded, GroupSpec, declared, saves, value
 from raftkit.suite._step import Step, StepTrait, step
 from raftkit.suite.expressions import (
     COMMAND,
+    DURATION,
     GROUPS,
     NUMBER,
     NUMBERS,
@@ -114,6 +115,26 @@ class Agree(Step):
         if self.index is not None:
             text += f", at index {self.index.words(n)}"
         return text + _saved(self.save)
+
+
+@step("submit", main="command", traits=StepTrait.ONLY_FOR_RAFT)
+@dataclass(frozen=True, kw_only=True)
+class Submit(Step):
+    """Give a command to the leader, and wait until that server has applied it. After a change of leader, send it again.
+    Unlike `agree`, this step ends at that very moment, and never fails, so it suits [workloads](perf.md).
+    """
+
+    command: Expression = value(COMMAND, "The command.")
+    servers: Expression = value(NUMBER, "Also wait until so many servers have applied it.", default="1")
+    within: Expression = value(DURATION, "Give up after this time.", default="30s")
+
+    def run(self, context: Context) -> None:
+        command = context.command(self.command)
+        context.group.submit(command, context.number(self.servers), context.duration(self.within))
+
+    def words(self, n: int | None) -> str:
+        appliers = "the leader" if self.servers.constant(n) == 1 else servers_words(self.servers, n)
+        return f"submit {command_words(self.command, n)}, and wait until it is applied by {appliers}"
 
 
 @step("start", traits=StepTrait.ONLY_FOR_RAFT)

@@ -44,6 +44,21 @@ def test_a_reliable_call_takes_its_latency_twice() -> None:
     assert not net.of(RpcDelayed)
 
 
+@pytest.mark.parametrize("unreliable", [False, True])
+def test_a_latency_is_added_in_both_directions(unreliable) -> None:
+    net = Net()
+    net.network.latency = (30 * MS, 40 * MS)
+    net.network.unreliable = net.network.long_reordering = unreliable
+    for _ in range(300):
+        net.send()
+    net.run()
+    there = list(net.delivered.values())
+    back = [at - net.delivered[number] for number, (at, reply) in net.answers.items() if reply]
+    for times in (there, back):
+        assert 30 * MS <= min(times) < 34 * MS
+        assert unreliable or 39 * MS < max(times) <= 40 * MS + 500 * US
+
+
 def test_a_steady_call_takes_275_microseconds_each_way() -> None:
     """Always the same, so that none overtakes another."""
     net = Net()

@@ -53,6 +53,7 @@ READ_BY = {
     "library.md": "worlds/program/test_adapter.py",
     "linearizability.md": "linearizability/test_linearizability_page.py",
     "logging.md": "end_to_end/log_lines/test_log_records.py",
+    "perf.md": "commands/perf/test_perf_command.py",
     "protocol.md": "worlds/program/test_program_labs.py",
     "python-student.md": "end_to_end/docs/test_guides.py",
     "seeds.md": "commands/stress/test_seeds_page.py",

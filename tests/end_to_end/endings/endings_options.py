@@ -9,7 +9,7 @@ WITHOUT_EFFECT = {
     "It only chooses tests, as the drawn names do.": "-k -run --profile --no-storm",
     "It changes what happens within a run. The ending follows from that run's verdict, which a script stands for.": (
         "--apart --preempt --race --calm --real --clock --clock-factor --disk --cpu-limit --memory-limit "
-        "--check-determinism --no-held-calls --replace-persister"
+        "--check-determinism --latency --no-held-calls --replace-persister"
     ),
     "It is --harsh, which is drawn, with another thing that makes the run hard.": "--condition",
     "It is -x, which is drawn, with a count of its own.": "--maxfail",

@@ -5,7 +5,7 @@ raftkit: --install-completion
 raftkit new: --go --python --adapter --kv --tutorial
 raftkit test: --runs -n --seed --seeds --fail-fast --until-fail -x --jobs -j -p --isolate --fail-on-warnings --schedule
   --test-limit --cpu-limit --memory-limit --json --junit --quiet -q --verbose -v --impl --apart --oracles --preempt
-  --no-held-calls --replace-persister --race --clock-factor --disk --log-level --clock --real --last-failed --lf --total-limit --trace -k
+  --no-held-calls --replace-persister --race --clock-factor --latency --disk --log-level --clock --real --last-failed --lf --total-limit --trace -k
   -run --profile --collect-only --co --maxfail --durations --watch --color --no-storm --check-determinism -s
 raftkit gotest: --runs -n --seed --seeds --fail-fast --until-fail -x --jobs -j -p --isolate --fail-on-warnings
   --schedule --test-limit --cpu-limit --memory-limit --json --junit --quiet -q --verbose -v --for --loop -l --resume
@@ -23,11 +23,11 @@ raftkit shrink: --test --impl --seed --for --jobs -j -p --output --out -o
 raftkit stress: --runs -n --seed --seeds --fail-fast --until-fail -x --jobs -j -p --isolate --fail-on-warnings
   --schedule --test-limit --cpu-limit --memory-limit --json --junit --quiet -q --verbose -v --for --loop -l --resume
   --dask --output --out -o --keep --archive -a --page --impl --apart --oracles --preempt --no-held-calls --replace-persister --race
-  --clock-factor --disk --log-level -k -run --profile --sequential -s --total-limit
+  --clock-factor --latency --disk --log-level -k -run --profile --sequential -s --total-limit
 raftkit chaos: --runs -n --seed --seeds --fail-fast --until-fail -x --jobs -j -p --isolate --fail-on-warnings --schedule
   --test-limit --cpu-limit --memory-limit --json --junit --quiet -q --verbose -v --for --loop -l --resume --dask
   --output --out -o --keep --archive -a --page --impl --apart --oracles --preempt --no-held-calls --replace-persister --race --clock-factor
-  --disk --log-level --servers --workload --service --nemesis --without --parts --harsh --no-harsh
+  --latency --disk --log-level --servers --workload --service --nemesis --without --parts --harsh --no-harsh
 raftkit explore: --impl --servers --commands --faults --only --all-timeouts --later-timeouts --jobs -j -p --resume
   --output --out -o
 raftkit grade: --rubric --out --output -o --jobs -j -p --dask --share --join --roster --resume --again --trust
@@ -36,6 +36,7 @@ raftkit grade init-gradescope: --rubric
 raftkit zoo: --runs -n --columns --mutants --jobs -j -p --out --json --update --headers --resume --output -o
 raftkit bisect: --runs -n --seeds --neighbourhood --jobs -j -p --dask -k -run --isolate --apart --oracles --preempt
   --race --clock-factor --disk --output --out -o --json
+raftkit perf: --impl --against --latency --runs -n --seed --seeds --jobs -j -p --isolate --output --out -o --json
 raftkit chaos show: --servers --workload --service --nemesis --without --parts --harsh
 raftkit diff:
 raftkit export: --shiviz --chrome-trace --output --out -o --from --to
@@ -50,7 +51,7 @@ raftkit suites check:
 raftkit suites schema:
 raftkit suites show:
 pytest: --impl --seed --seeds --test-limit --total-limit --cpu-limit --memory-limit --isolate --apart --preempt
-  --no-held-calls --replace-persister --race --fail-on-warnings --check-determinism --oracles --clock --disk --clock-factor --schedule
+  --no-held-calls --replace-persister --race --fail-on-warnings --check-determinism --oracles --clock --disk --clock-factor --latency --schedule
 exit codes: 0 1 2 3 4 5
 suites: accepted advice after after_save after_snapshot again agree ahead all any append append_entries
   applied_everywhere around as ask_change ask_random_change at at_least at_most attempts background before_reply
@@ -74,6 +75,8 @@ suites: accepted advice after after_save after_snapshot again agree ahead all an
   save_accepted_by save_index save_term saved_first saved_term schedule seeds sent server server_cut_off servers service shape
   shared since single sleep slow slow_places snapshot_bytes snapshot_every snapshot_installed snapshot_taken
   snapshotting source spread staggered stall start start_clerks start_clients start_term start_workload steady steps
+  submit measures commit_latency loaded_latency failover catch_up throughput rpcs_per_command bytes_per_command
+  saved_bytes_per_command idle_rpcs
   steps_down stop_clients term term_opened terms_in_replies terms_never_go_back tests text that timeouts times times_out
   title to transfer transfer_leadership unless unreadable_snapshot unreliable up_to up_to_date use usual value
   vote_refused_beforehand voters wait wait_committed wait_for_background warn when wipe with within write_acknowledged

@@ -16,7 +16,7 @@ from raftkit.commands.shrink.suite_tree import (
     without,
 )
 
-DEMANDS = ("must_happen", "must_bite", "ruled_out_by", "not_judged_by", "cost", "source")
+DEMANDS = ("must_happen", "must_bite", "ruled_out_by", "not_judged_by", "measures", "cost", "source")
 """Fields of a test that do not affect its run."""
 
 CALMING = ("pause", "clients", "keys")

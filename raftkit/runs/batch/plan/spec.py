@@ -71,8 +71,9 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         keep: ``few`` traces of each kind of failure, of all ``failing`` runs, or of ``all`` runs.
         in_turn: Whether one test runs with all its seeds before the next.
         is_gotest: Whether the tests are a Go package's own. They have no suites, and the implementation is a folder.
+        is_perf: Whether ``raftkit perf`` measures the runs. Its samples are not in the journal.
         selection: The arguments that choose these tests, for the command that repeats a failure by the total limit.
-            It is None for ``chaos`` and ``bisect``.
+            It is None for ``chaos``, ``bisect`` and ``perf``.
         started_in: The folder from which the user has named the suites and the implementation.
         own_seeds: For ``--last-failed``, those of the ``seeds`` with which each test runs.
     """
@@ -86,6 +87,7 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     in_turn: bool = False
     mode: RunMode = msgspec.field(default_factory=RunMode)
     is_gotest: bool = False
+    is_perf: bool = False
     selection: tuple[str, ...] | None = None
     started_in: str = msgspec.field(default_factory=current_folder)
     own_seeds: dict[str, list[int]] = {}
@@ -109,8 +111,17 @@ class BatchSpec(msgspec.Struct, frozen=True, kw_only=True, dict=True):
 
     @property
     def command(self) -> str:
-        """The command that continues it."""
+        """The command that has begun it."""
+        if len(self.versions) > 1:
+            return "bisect"
+        if self.is_perf:
+            return "perf"
         return "gotest" if self.is_gotest else "chaos" if self.is_chaos else "stress"
+
+    @property
+    def can_be_resumed(self) -> bool:
+        """Whether its command has ``--resume``."""
+        return self.command not in ("bisect", "perf")
 
     @property
     def seeds_text(self) -> str:

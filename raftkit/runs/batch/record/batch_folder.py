@@ -59,11 +59,10 @@ def refuse_used_folder(folder: Path) -> None:
     """
     if (folder / STRESS_FILE).exists():
         earlier = load_spec(folder)
-        can_be_resumed = len(earlier.versions) == 1 and not earlier.mode.is_of_other_simulator
+        can_be_resumed = earlier.can_be_resumed and not earlier.mode.is_of_other_simulator
         advice = f"to continue it: {resume_command(folder, earlier)}; or " if can_be_resumed else ""
-        command = earlier.command if len(earlier.versions) == 1 else "bisect"
         raise BatchError(
-            f"{relative_path(str(folder))} already has the results of `raftkit {command}`\n"
+            f"{relative_path(str(folder))} already has the results of `raftkit {earlier.command}`\n"
             f"  try: {advice}use another folder"
         )
 

@@ -299,7 +299,7 @@ def left_lines(progress: RunProgress) -> Iterator[Line]:
         others = f" and {pluralize(len(tests) - 1, 'other test')}" if tests[1:] else ""
         yield f"no run of {sanitize_line(tests[0])}{others} has passed; try more seeds", "yellow"
     left = (0 if progress.planner.size is None else progress.missing) + progress.tally.all.errors
-    if left and len(progress.spec.versions) == 1 and progress.is_kept:
+    if left and progress.spec.can_be_resumed and progress.is_kept:
         advice = "undo the change, and run" if progress.change else "to continue"
         yield f"{pluralize(left, 'run')} left; {advice}: {resume_command(progress.folder, progress.spec)}", ""
 

@@ -1,0 +1,148 @@
+"""The table of figures and the notes below it, as text for both the terminal and the page."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import cached_property
+from math import inf
+
+from raftkit.commands.perf.batch import PerfBatch
+from raftkit.commands.perf.compare import BETTER, FEWEST_SEEDS, WORSE, Change, compare
+from raftkit.commands.perf.figures import Figures
+from raftkit.model.metrics import METRICS
+from raftkit.report.screen.last_screen import COLUMNS
+from raftkit.runs.batch.tally.counts import Line
+from raftkit.support.option_values import latency_text
+from raftkit.support.text import format_count, listed, pluralize
+
+HEADINGS = ["median", "p99", "max"]
+_STYLES = {BETTER: "green", WORSE: "red"}
+
+
+@dataclass(frozen=True)
+class PerfTable:
+    """The figures of one or two versions.
+
+    Attributes:
+        has_delays: Whether a workload lacks ``delays: false``.
+    """
+
+    tested: PerfBatch
+    other: PerfBatch | None
+    has_delays: bool
+
+    @property
+    def batches(self) -> list[PerfBatch]:
+        """In the order of the columns. As in ``bisect``, the old version comes first."""
+        return [self.other, self.tested] if self.other else [self.tested]
+
+    @cached_property
+    def figures(self) -> list[dict[str, Figures]]:
+        return [batch.measurements.figures() for batch in self.batches]
+
+    @cached_property
+    def changes(self) -> dict[str, Change]:
+        return compare(self.tested.measurements, self.other.measurements) if self.other else {}
+
+    @property
+    def headings(self) -> list[str]:
+        return ["", *HEADINGS * len(self.batches), *(["change", ""] if self.other else ["samples"])]
+
+    def rows(self) -> Iterator[list[str]]:
+        """Yield the cells of each metric that was measured. In a comparison, the last cell is the verdict."""
+        for metric, (unit, timed, _) in METRICS.items():
+            if not any(metric in figures for figures in self.figures):
+                continue
+            cells = [f"{metric} ({unit})" if unit else metric]
+            for figures in self.figures:
+                cells += _cells(figures.get(metric), is_time=bool(timed))
+            if self.other:
+                change = self.changes.get(metric, Change(None, None))
+                cells += [_change_text(change.ratio), change.verdict or ""]
+            else:
+                cells.append(format_count(self.figures[0][metric].count))
+            yield cells
+
+    def warnings(self) -> Iterator[str]:
+        """Yield what makes the figures mean less than they seem to."""
+        for batch, figures in zip(self.batches, self.figures, strict=True):
+            where = f" with {batch.label}" if self.other else ""
+            for metric, own in figures.items():
+                if own.unfinished:
+                    total = pluralize(own.count, METRICS[metric].timed)
+                    yield f"{metric}: {format_count(own.unfinished)} of {total} never finished{where}"
+        if self.other and self.other.servers != self.tested.servers:
+            yield "the two versions have different numbers of servers"
+        if self.other and (self.tested.spec.seeds.size or 0) < FEWEST_SEEDS:
+            yield f"with fewer than {FEWEST_SEEDS} seeds, no row can say better or worse"
+
+    def notes(self) -> Iterator[str]:
+        """Yield how the figures were measured."""
+        latency = self.tested.spec.mode.latency
+        one_way = (
+            f"{latency_text(latency)} plus 0.05 to 0.5 ms"
+            if latency
+            else "0.05 to 0.5 ms (--latency adds more)"
+        )
+        sizes = sorted(self.tested.servers.union(*(batch.servers for batch in self.batches)))
+        yield f"{listed(map(str, sizes))} server{'' if sizes == [1] else 's'}; a message takes {one_way}"
+        if self.has_delays:
+            yield "a workload lacks `delays: false`, so the times include raftkit's random delays"
+        else:
+            yield "computing and saving take no time: this measures the protocol, not code speed"
+
+    def lines(self) -> Iterator[Line]:
+        """Yield the table for a terminal."""
+        rows = [self.headings, *self.rows()]
+        widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+        if sum(widths) + 2 * (len(widths) - 1) <= COLUMNS:
+            widths[1:] = [width + 1 for width in widths[1:]]
+        yield "", ""
+        if self.other:
+            yield self._versions_line(self.other, widths), "bold"
+        for name, *cells in rows:
+            aligned = [cell.rjust(width) for cell, width in zip(cells, widths[1:], strict=True)]
+            yield " ".join([name.ljust(widths[0]), *aligned]).rstrip(), _STYLES.get(cells[-1], "")
+        yield "", ""
+        yield from ((text, "yellow") for text in self.warnings())
+        yield from ((text, "dim") for text in self.notes())
+
+    def _versions_line(self, other: PerfBatch, widths: list[int]) -> str:
+        """Name each version above its three columns. If a name is too long for that, its option stands there."""
+        line = " " * widths[0]
+        for batch, option, own_widths in (
+            (other, "--against", widths[1:4]),
+            (self.tested, "--impl", widths[4:7]),
+        ):
+            room = sum(own_widths) + 2
+            line += " " + (batch.label if len(batch.label) < room else option).center(room)
+        return line.rstrip()
+
+
+def _cells(figures: Figures | None, *, is_time: bool) -> list[str]:
+    if figures is None:
+        return ["-", "", ""]
+    if not is_time:
+        return [number_text(figures.median), "", ""]
+    return [number_text(value) for value in (figures.median, figures.p99, figures.max)]
+
+
+def number_text(value: float) -> str:
+    """Return a figure in at most six characters: ``0.61``, ``20.9``, ``1,480`` or ``250k``."""
+    if value == inf:
+        return "never"
+    if value < 9.995:
+        return f"{value:.2f}"
+    if value < 99.95:
+        return f"{value:.1f}"
+    if value < 99_999.5:
+        return f"{value:,.0f}"
+    return f"{value / 1e3:.0f}k" if value < 1e7 else f"{value / 1e6:.0f}M"
+
+
+def _change_text(ratio: float | None) -> str:
+    if ratio is None:
+        return ""
+    if ratio >= 2:
+        return f"×{ratio:.1f}" if ratio < 100 else f"×{ratio:.0f}"
+    percent = round(100 * (ratio - 1))
+    return f"{percent:+}%" if percent else "0%"
