@@ -541,17 +541,50 @@ def test_search(open_page, report):
     press(page, "/")
     page.keyboard.type("s1 APPEND")
     press(page, "Enter")
-    assert page.inner_text("#hits") == "1 of 4"
+    assert page.inner_text("#hits") == "1 of 5"
     assert event_at(page) == "rpc_sent"
     press(page, "Enter")
-    assert page.inner_text("#hits") == "2 of 4"
+    assert page.inner_text("#hits") == "2 of 5"
     press(page, "Shift+Enter")
-    assert page.inner_text("#hits") == "1 of 4"
+    assert page.inner_text("#hits") == "1 of 5"
     page.fill("#search", "no such word")
     page.wait_for_selector("#hits:text-is('no results')")
     page.fill("#search", "</script>")
     press(page, "Enter")
     assert event_at(page) == "logged"
+
+
+LINES_FOUND = {
+    "AppendEntries": [23, 24, 25, 26, 28, 33],
+    "S1 → S0": [14, 15, 25, 26, 33],
+    "s1->s0 requestvote": [14, 15],
+    "S2 → S0": [],
+    "RequestVote T1": [10, 11],  # the labels of arrows
+    "S2 led term 1": [38],  # a row of the story
+    "0.201": [12, 13, 14],
+    "t=0.710000s": [34],
+    "index 1": [22, 34],
+    "index 2": [],
+    "with 10": [31],
+    "with 1": [],
+    "S0 9223372036854775807": [22, 23, 28, 34],  # two of them only in the record
+    "922": [],
+    "accepted": [25, 33],  # not the field of start()
+    "rpc_dropped": [18],
+    "candidate_id": [10, 11],
+    '"leader": false': [37],
+    "(.*": [],
+}
+
+
+def test_search_finds_what_the_page_shows(open_page, report):
+    page = open_page(report)
+    found = {}
+    for query in LINES_FOUND:
+        page.fill("#search", query)
+        press(page, "Enter")
+        found[query] = page.evaluate("timeline.search.hits.map((event) => event + 1)")
+    assert found == LINES_FOUND
 
 
 @pytest.mark.nightly

@@ -40,7 +40,7 @@ export class App {
     this.failure = this.flags.find((flag) => flag.what === "failure");
     this.filter = new Filter(model, new Set(result.operations));
     this.past = new Past(model, past);
-    this.search = new Search(model);
+    this.search = new Search(model, result.failure?.explanation?.moments ?? []);
     this.view = new View(model.end);
     this.theme = new Theme();
     this.selected = -1;

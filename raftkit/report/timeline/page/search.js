@@ -1,33 +1,42 @@
 /**
- * Search over all events, in the lines of the trace themselves: 100,000 of them are one text, and looking through it
- * takes a few milliseconds.
+ * Search over all events, in everything that the page shows of one: its time, its sentence, the label of its arrow, its
+ * row in the failure's story, and its record.
+ *
+ * A long trace repeats a few sentences, so each is tested once. The records are one text, which is scanned once.
  */
 
 import { lowerBound } from "./columns.js";
+import { visible } from "./text.js";
 
 /** @typedef {import("./model.js").Model} Model */
 
+/** ``7.64``, or ``t=7.641423s`` as a report writes it. */
+const TIME = /^(?:t=)?(\d+\.(\d*))s?$/;
+
 export class Search {
-  /** @param {Model} model */
-  constructor(model) {
+  /** @param {Model} model @param {import("./load.js").Moment[]} moments */
+  constructor(model, moments) {
     this.model = model;
+    this.moments = moments;
     this.query = "";
     /** @type {number[]} Events that match, in order. */
     this.hits = [];
-    /** @private @type {string | null} */
-    this.lowered = null;
-    /** @private @type {Uint32Array} */
-    this.starts = new Uint32Array(0);
+    /** @private */
+    this.texts = model.reading.texts.map(visible);
   }
 
   /**
-   * Finds the events that hold every word; ``s2`` means an event of server 2.
+   * Finds the events that show every term of a query.
    * @param {string} query
    */
   find(query) {
     this.query = query.trim();
-    const words = this.query.toLowerCase().split(/\s+/).filter(Boolean);
-    this.hits = words.length ? this.matching(words) : [];
+    const marks = this.terms().map((term) => this.marksOf(term));
+    this.hits = [];
+    if (!marks.length) return;
+    for (let event = 0; event < this.model.count; event += 1) {
+      if (marks.every((isMarked) => isMarked[event])) this.hits.push(event);
+    }
   }
 
   /**
@@ -43,51 +52,66 @@ export class Search {
     return hits[(position + hits.length) % hits.length];
   }
 
-  /** @private @param {string[]} words */
-  matching(words) {
-    this.prepare();
-    const tests = words.map(asTest);
-    const plain = tests.find((test) => typeof test === "string");
-    const rest = tests.filter((test) => test !== plain);
-    const text = /** @type {string} */ (this.lowered);
-    const hits = [];
-    for (const event of plain === undefined ? this.model.at.keys() : this.holding(/** @type {string} */ (plain))) {
-      if (!rest.length || fits(text.slice(this.starts[event], this.starts[event + 1]), rest)) hits.push(event);
+  /** The words of the query. Those of ``S1 → S0``, ``index 9`` and ``"success": false`` stay together. @private */
+  terms() {
+    const words = this.query.replace(/→|->/g, " → ").match(/\S+/g) ?? [];
+    const terms = words.slice(0, 1);
+    for (let i = 1; i < words.length; i += 1) {
+      const [previous, word] = [words[i - 1], words[i]];
+      // "index" names a number in some sentence. "S2" does not, so "S2 101" is a server and a command.
+      const isNamedNumber = /^\d+\W?$/.test(word) && this.isInTexts(`${patternOf(previous)} \\d`);
+      if (isNamedNumber || word === "→" || previous === "→" || previous.endsWith('":')) terms[terms.length - 1] += ` ${word}`;
+      else terms.push(word);
     }
-    return hits;
+    return terms;
   }
 
-  /** Events whose line holds a text. @private @param {string} word */
-  *holding(word) {
-    const text = /** @type {string} */ (this.lowered);
-    for (let at = text.indexOf(word); at >= 0;) {
-      const event = lowerBound(this.starts, at + 1) - 1;
-      yield event;
-      at = text.indexOf(word, this.starts[event + 1]);
+  /** For each event, 1 if it shows a term. @private @param {string} term */
+  marksOf(term) {
+    const { reading, text, starts, at, count } = this.model;
+    const marks = new Uint8Array(count);
+    const pattern = patternOf(term);
+    const shown = new RegExp(pattern, "i");
+    const matches = this.texts.map((sentence) => shown.test(sentence));
+    for (let event = 0; event < count; event += 1) {
+      if (matches[reading.sentences[event]] || matches[reading.labels[event]]) marks[event] = 1;
     }
+    for (const moment of this.moments) {
+      if (shown.test(visible(moment.text))) marks[moment.line - 1] = 1;
+    }
+
+    const time = TIME.exec(term);
+    if (time) {
+      const from = Math.round(Number(time[1]) * 1e9);
+      const lastDigitNs = 10 ** (9 - time[2].length);
+      marks.fill(1, lowerBound(at, from), lowerBound(at, from + lastDigitNs));
+    }
+
+    // A word of the sentences does not match the name of a field, or "granted" would find "vote_granted": false.
+    const skipsNames = /^[a-z]+$/i.test(term) && matches.includes(true);
+    const inRecord = new RegExp(skipsNames ? `${pattern}(?!\\w*":)` : pattern, "gi");
+    for (let found = inRecord.exec(text); found; found = inRecord.exec(text)) {
+      const event = lowerBound(starts, found.index + 1) - 1;
+      marks[event] = 1;
+      inRecord.lastIndex = starts[event + 1];
+    }
+    return marks;
   }
 
-  /** Lower case may be longer than the text it comes from, so it has line starts of its own. @private */
-  prepare() {
-    if (this.lowered !== null) return;
-    this.lowered = this.model.text.toLowerCase();
-    const starts = [0];
-    for (let end = this.lowered.indexOf("\n"); end >= 0; end = this.lowered.indexOf("\n", end + 1)) starts.push(end + 1);
-    this.starts = Uint32Array.from(starts);
+  /** @private @param {string} pattern */
+  isInTexts(pattern) {
+    const shown = new RegExp(pattern, "i");
+    return this.texts.some((sentence) => shown.test(sentence));
   }
 }
 
-/**
- * @param {string} word
- * @returns {string | RegExp}
- */
-function asTest(word) {
-  const server = /^s(\d+)$/.exec(word);
-  if (server) return new RegExp(`"(?:server|source|target)":${server[1]}[,}]`);
-  return JSON.stringify(word).slice(1, -1); // as the trace writes it
-}
-
-/** @param {string} line @param {(string | RegExp)[]} tests */
-function fits(line, tests) {
-  return tests.every((test) => (typeof test === "string" ? line.includes(test) : test.test(line)));
+/** The source of a regular expression that finds a term. @param {string} term */
+function patternOf(term) {
+  let pattern = term.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+  pattern = pattern.replaceAll(" ", " *"); // a record is shown with spaces, and stored without
+  pattern = pattern.replaceAll("→", "(?:→|->)");
+  // A number is whole, also in S1 or T1: "index 9" does not find index 90. The digits of a fraction may go on.
+  if (/^[a-z]?\d+\b/i.test(term)) pattern = `\\b${pattern}`;
+  if (/(?:^|[^\w.]|\b[a-z])\d+$/i.test(term)) pattern += "(?!\\d)";
+  return pattern;
 }
