@@ -328,6 +328,25 @@ def test_a_click_shows_an_event(open_page, report):
     page.wait_for_url(f"**#line={selected(page) + 1}")
 
 
+def test_an_open_page_follows_its_address(open_page, report):
+    """Also back and forward. An address that names no line of the trace shows the failure."""
+    page = open_page(report)
+
+    def after(navigation: str) -> tuple[int, str]:
+        page.evaluate(f"new Promise((done) => {{ addEventListener('hashchange', done); {navigation}; }})")
+        start, end = view(page)
+        assert start < page.evaluate("timeline.model.at[timeline.selected]") / MS < end
+        return selected(page) + 1, page.inner_text("#tabs [aria-selected=true]")
+
+    assert after("location.hash = 'line=34'") == (34, "Event")
+    assert "S0 applies" in page.inner_text("#page-event h2")
+    assert after("location.hash = 'line=22'") == (22, "Event")
+    assert after("history.back()") == (34, "Event")
+    assert after("history.back()") == (14, "Failure")
+    assert after("history.forward()") == (34, "Event")
+    assert after("location.hash = 'line=40'") == (14, "Failure")
+
+
 @pytest.mark.nightly
 def test_what_an_event_changed(open_page, report):
     """The command that server 0 accepts shows that it leads, with the vote that was answered."""

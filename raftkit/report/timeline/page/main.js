@@ -21,6 +21,7 @@ import { duration, plural, visible } from "./text.js";
 
 const BUTTON_ZOOM = 2;
 const ADDRESS_WAIT_MS = 250;
+const AROUND_LINK_NS = 100e6;
 
 async function start() {
   const result = readResult();
@@ -40,10 +41,8 @@ async function start() {
   setUpButtons(app, panel);
   listenToPointer(app, byId("tip"));
   listenToKeys(app);
-  if (openAtLink(app)) panel.show("event");
-  else firstView(app);
-  tellInAddress(app);
   app.onSelect.push(() => panel.onSelected());
+  followAddress(app, panel);
   Object.assign(window, { timeline: app }); // for the console, and for tests
   performance.mark("ready");
   document.body.dataset.ready = "true";
@@ -76,32 +75,40 @@ function head({ model, result, verdict }) {
   ].filter(Boolean).join("  ·  ");
 }
 
-/** What led to the failure, if there is one; else the whole run. @param {App} app */
-function firstView(app) {
-  if (app.failure) app.showCause();
-  else app.select(-1);
+/**
+ * Keeps the address and the selection in step, so that what one looks at can be sent to somebody.
+ * @param {App} app @param {Panel} panel
+ */
+function followAddress(app, panel) {
+  let timer = 0;
+  app.onSelect.push(() => {
+    clearTimeout(timer); // browsers refuse to change the address too often in a row
+    timer = setTimeout(() => history.replaceState(null, "", app.selected >= 0 ? `#line=${app.selected + 1}` : "#"), ADDRESS_WAIT_MS);
+  });
+  const open = () => {
+    showAddress(app, panel);
+    clearTimeout(timer); // this selection came from the address, so Back must find that unchanged
+  };
+  addEventListener("hashchange", open);
+  open();
 }
 
 /**
- * What one looks at is told in the address, so that it can be sent to somebody. Browsers refuse it too often in a row.
- * @param {App} app
+ * ``report.html#line=1180`` shows that line of the trace. Any other address shows what led to the failure, or the whole run.
+ * @param {App} app @param {Panel} panel
  */
-function tellInAddress(app) {
-  let timer = 0;
-  app.onSelect.push(() => {
-    clearTimeout(timer);
-    timer = setTimeout(() => history.replaceState(null, "", app.selected >= 0 ? `#line=${app.selected + 1}` : "#"), ADDRESS_WAIT_MS);
-  });
-}
-
-/** ``report.html#line=1180`` opens at that line of the trace. @param {App} app */
-function openAtLink(app) {
+function showAddress(app, panel) {
   const line = Number(/^#line=(\d+)$/.exec(location.hash)?.[1] ?? 0);
-  if (line < 1 || line > app.model.count) return false;
-  const at = app.model.at[line - 1];
-  app.view.show(at - 100e6, at + 100e6);
-  app.select(line - 1);
-  return true;
+  if (line >= 1 && line <= app.model.count) {
+    app.look(line - 1, AROUND_LINK_NS);
+    panel.show("event");
+  } else if (app.failure) {
+    app.showCause();
+    panel.show("failure");
+  } else {
+    showAll(app);
+    app.select(-1);
+  }
 }
 
 /** @param {App} app @param {Panel} panel */

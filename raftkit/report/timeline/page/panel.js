@@ -20,7 +20,6 @@ export class Panel {
       this.tabs[name].addEventListener("click", () => this.show(name));
       this.tabs[name].addEventListener("keydown", (event) => this.otherTab(event, name));
     }
-    this.show(app.failure ? "failure" : "event");
   }
 
   /** Another event was selected: that is what one wants to read, unless one follows the failure's story. */
