@@ -10,7 +10,7 @@ from typing import Any
 from raftkit.explain.value_text import format_value
 from raftkit.explain.wording import brief_reply, brief_request, event_text, name_of
 from raftkit.support.text import shorten
-from raftkit.trace import Event, RpcReplied, RpcSent, TestBegan
+from raftkit.trace import Event, RpcReplied, RpcSent, ServerCrashed, TestBegan
 from raftkit.trace.calls import Call, CallReader, Handling
 from raftkit.trace.causality import server_of
 from raftkit.trace.history import TraceHistory
@@ -21,7 +21,7 @@ TAIL = 8
 LONGEST_COMMAND = 24
 _FIELDS = (
     *("role", "connected", "incarnation", "term", "votes", "votedFor"),
-    *("commit", "applied", "snapshot", "members", "lastIndex", "tail"),
+    *("commit", "applied", "snapshot", "members", "lastIndex", "maxIndex", "tail"),
 )
 """What the script calls the values that ``_values`` returns."""
 
@@ -83,10 +83,12 @@ class _States:
             return
         if server not in self._logs:
             self._logs[server] = KnownLog(self._history)
-            self._told[server] = _values(ShownState(), self._logs[server])
+            self._told[server] = self._values(ShownState(), self._logs[server])
+        if type(event) is ServerCrashed and event.is_wiped:
+            self._logs[server] = KnownLog(self._history)
         self._servers.read(event, call, handling)
         self._logs[server].see(event)
-        before, now = self._told[server], _values(self._servers[server], self._logs[server])
+        before, now = self._told[server], self._values(self._servers[server], self._logs[server])
         if now != before:
             self._told[server] = now
             fields = zip(_FIELDS, before, now, strict=True)
@@ -94,19 +96,26 @@ class _States:
                 (number, server, {name: _plain(name, new) for name, old, new in fields if new != old})
             )
 
+    def _values(self, state: ShownState, log: KnownLog) -> tuple[Any, ...]:
+        has_spoken_unstarted = state.incarnation == 0 and state.term is not None  # the trace lacks its start
+        role = state.role or (ShownRole.FOLLOWER if state.is_running or has_spoken_unstarted else "down")
+        tail = [(entry.index, entry.term, entry.command) for entry in log.last_entries(TAIL)]
 
-def _values(state: ShownState, log: KnownLog) -> tuple[Any, ...]:
-    has_spoken_unstarted = state.incarnation == 0 and state.term is not None  # the trace lacks its start
-    role = state.role or (ShownRole.FOLLOWER if state.is_running or has_spoken_unstarted else "down")
-    tail = [(entry.index, entry.term, entry.command) for entry in log.last_entries(TAIL)]
-    # Where messages cannot be read, what the service has got still shows how far the log reaches at least.
-    last_index = max(tail[-1][0] if tail else 0, state.applied_index)
-    if tail and tail[-1][0] < last_index:
-        tail = []
-    return (
-        *(role, state.is_connected, state.incarnation, state.term, state.votes, state.voted_for),
-        *(state.commit_index, state.applied_index, state.snapshot_index, state.members, last_index, tail),
-    )
+        # The log ends between two bounds. The highest known entry is only the lower one: it also falls when the
+        # trace leaves open whether a follower has deleted entries, as after a refusal.
+        last_index = tail[-1][0] if tail else 0
+        if state.applied_index > last_index and not self._history.has_own_indexes:
+            # Where messages cannot be read, what the service has got still shows how far the log reaches at least.
+            last_index, tail = state.applied_index, []
+        max_index = log.max_length
+        if max_index is not None and max_index < last_index:
+            max_index = None  # the server has got entries in a way that the trace does not show
+
+        return (
+            *(role, state.is_connected, state.incarnation, state.term, state.votes, state.voted_for),
+            *(state.commit_index, state.applied_index, state.snapshot_index, state.members),
+            *(last_index, max_index, tail),
+        )
 
 
 def _plain(name: str, value: Any) -> Any:

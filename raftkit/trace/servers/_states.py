@@ -143,6 +143,8 @@ class Servers:
             case ServerCrashed():
                 state = self[event.server]
                 state.is_running, state.role, state.votes = False, ShownRole.UNKNOWN, ()
+                if event.is_wiped:
+                    state.snapshot_index = state.commit_index = state.applied_index = 0
             case Connected() | Disconnected():
                 self[event.server].is_connected = type(event) is Connected
             case MembersRead():

@@ -11,6 +11,7 @@ from waiting import wait_for
 from raftkit.explain.server_names import short_server_names
 from raftkit.report.timeline import write_report
 from raftkit.trace import (
+    Event,
     FaultBegan,
     FaultBit,
     FaultEnded,
@@ -22,6 +23,10 @@ from raftkit.trace import (
     RpcDelivered,
     RpcReplied,
     RpcSent,
+    ServerCrashed,
+    ServerCreated,
+    SnapshotTaken,
+    Started,
     TestBegan,
     TestEnded,
 )
@@ -369,6 +374,45 @@ def test_states_along_the_wire(open_page, report):
     assert states[0]["tail"] == [[1, 1, str(2**63 - 1)]]
     assert states[1]["incarnation"] == 2
     assert not states[2]["connected"]
+
+
+def test_the_end_of_a_log_is_shown_only_as_far_as_it_is_proved(open_page, tmp_path):
+    """A follower that refuses a request may keep the conflicting entries or delete them."""
+
+    def append(call: int, term: int, prev: tuple[int, int], count: int, success: bool) -> list[Event]:
+        head = (call * MS, call, 0, 1, "append_entries")
+        entries = [{"term": term, "command": 7}] * count
+        request = {"term": term, "prev_log_index": prev[0], "prev_log_term": prev[1], "entries": entries}
+        reply = {"term": term, "success": success}
+        return [RpcSent(*head, 9, request), RpcDelivered(*head), RpcReplied(*head, 9, reply)]
+
+    steps = [
+        (append(1, 1, (0, 0), 5, True), "5 · T1", ["– → 5 · T1"]),
+        (append(2, 2, (4, 2), 0, False), "3 to 5", []),
+        (append(3, 2, (3, 1), 1, True), "4 to 5", []),
+        (append(4, 2, (4, 2), 2, True), "6 · T2", ["4 to 5 → 6 · T2"]),
+        (append(5, 3, (5, 2), 1, True), "6 · T3", ["6 · T2 → 6 · T3"]),
+        (append(6, 4, (1, 1), 1, True), "2 · T4", ["6 · T3 → 2 · T4"]),
+        ([Started(7 * MS, 1, 7, 3, 5, True), SnapshotTaken(7 * MS, 1, 2, 9)], "3 · T5", []),
+        ([RpcSent(8 * MS, 8, 1, 0, "append_entries", 9, {"term": 5, "entries": []})], "≥ 3", []),
+        ([ServerCrashed(9 * MS, 1, 1, is_wiped=True)], "–", ["≥ 3 → –"]),
+        ([ServerCreated(10 * MS, 1, 2, 0, 0)], "–", []),
+    ]
+    events: list[Event] = [TestBegan(0, 1, "TestExample2B", "2B", 7, 3, "reliable", "plain")]
+    expected = {}
+    for step, end, changes in steps:
+        events += step
+        expected[len(events)] = [end, changes]
+    write(tmp_path / "trace.jsonl", events)
+    write_report(tmp_path / "trace.jsonl", None, tmp_path / "page.html")
+    page = open_page(tmp_path / "page.html")
+    shown = {}
+    for line in expected:
+        page.evaluate(f"timeline.select({line - 1})")
+        changes = page.locator(".changes li", has_text="S1 last entry").all_inner_texts()
+        end = page.inner_text(".states tbody tr:nth-child(2) td:nth-of-type(4)")
+        shown[line] = [end, [change.removeprefix("S1 last entry ") for change in changes]]
+    assert shown == expected
 
 
 @pytest.mark.nightly

@@ -5,7 +5,7 @@
 
 import { lowerBound } from "./columns.js";
 import { el } from "./dom.js";
-import { changes, roleName } from "./states.js";
+import { changes, logEnd, roleName } from "./states.js";
 import { duration, micros, moment, visible, visibleLines } from "./text.js";
 
 /** @typedef {import("./app.js").App} App */
@@ -66,14 +66,14 @@ function journey(app) {
 /** @param {App} app */
 function servers({ model, states, selected }) {
   const own = model.lane[selected];
-  const heads = ["", "role", "term", "votes", "log", "commit", "applied"];
+  const heads = ["", "role", "term", "votes", "log ends", "commit", "applied"];
   const rows = states.map((state, server) =>
     el("tr", server === own ? { class: "own" } : {},
       el("th", { scope: "row" }, `S${server}`),
       el("td", { class: `role ${state.role}` }, roleName(state), state.role !== "down" && !state.connected ? " (cut off)" : ""),
       el("td", {}, String(state.term ?? "–")),
       el("td", {}, votes(state)),
-      el("td", { title: logText(state) }, state.lastIndex ? `${state.lastIndex}${lastTerm(state)}` : "–"),
+      el("td", { title: logText(state) }, logEnd(state)),
       el("td", {}, String(state.commit)),
       el("td", {}, String(state.applied))));
   const table = el("table", { class: "states" },
@@ -86,19 +86,14 @@ function servers({ model, states, selected }) {
     const users = states.flatMap((state, server) => (state.members === members ? [`S${server}`] : []));
     return el("p", { class: "tail" }, el("b", {}, `${users.join(" ")}: `), members);
   });
-  return section("servers at this moment", el("div", { class: "scroll", tabindex: 0, role: "group", "aria-label": "Servers at this moment" }, table), ...uses, log);
+  return section("servers at this moment", el("div", { class: "scroll", tabindex: 0, role: "group", "aria-label": "Servers at this moment" }, table), ...uses, log,
+    el("p", { class: "tail" }, "Inferred from the messages so far, assuming that each server follows Figure 2."));
 }
 
 /** @param {ServerState} state */
 function votes(state) {
   if (state.votes.length) return state.votes.map((server) => `S${server}`).join(" ");
   return state.votedFor === null ? "–" : `→ S${state.votedFor}`;
-}
-
-/** @param {ServerState} state */
-function lastTerm(state) {
-  const term = state.tail.at(-1)?.[1];
-  return term === undefined ? "" : ` · T${term}`;
 }
 
 /** @param {ServerState} state */

@@ -14,7 +14,8 @@ import { lowerBound } from "./columns.js";
  * @property {number | null} term
  * @property {number[]} votes  Who voted for it in this term, as far as answers show.
  * @property {number | null} votedFor  Whom it voted for in this term.
- * @property {number} lastIndex
+ * @property {number} lastIndex  Its log ends at this index or later.
+ * @property {number | null} maxIndex  Its log ends at this index or earlier; null if no bound is known.
  * @property {Entry[]} tail  The last entries of its log that its messages have shown.
  * @property {number} commit
  * @property {number} applied
@@ -25,7 +26,7 @@ import { lowerBound } from "./columns.js";
 /** @type {ServerState} */
 const UNBORN = {
   role: "down", connected: false, incarnation: 0, term: null, votes: [], votedFor: null,
-  lastIndex: 0, tail: [], commit: 0, applied: 0, snapshot: 0, members: "",
+  lastIndex: 0, maxIndex: 0, tail: [], commit: 0, applied: 0, snapshot: 0, members: "",
 };
 
 export class States {
@@ -59,7 +60,8 @@ export class States {
 export function changes(before, after) {
   const found = [];
   for (let server = 0; server < after.length; server += 1) {
-    for (const { what, show } of SHOWN) {
+    for (const { what, show, isProved } of SHOWN) {
+      if (isProved && !isProved(before[server], after[server])) continue;
       const was = show(before[server]);
       const is = show(after[server]);
       if (was !== is) found.push({ server, what, was, is });
@@ -76,23 +78,31 @@ export function roleName(s) {
   return s.incarnation ? s.role : "not started";
 }
 
-/** @type {{what: string, show: (s: ServerState) => string}[]} */
+/** @type {{what: string, show: (s: ServerState) => string, isProved?: (was: ServerState, is: ServerState) => boolean}[]} */
 const SHOWN = [
   { what: "role", show: roleName },
   { what: "term", show: (s) => String(s.term ?? "–") },
   { what: "network", show: (s) => (s.connected ? "connected" : "disconnected") },
   { what: "votes", show: (s) => s.votes.map((v) => `S${v}`).join(" ") || "–" },
   { what: "voted for", show: (s) => (s.votedFor === null ? "–" : `S${s.votedFor}`) },
-  { what: "last entry", show: lastEntry },
+  { what: "last entry", show: logEnd, isProved: endsElsewhere },
   { what: "commit", show: (s) => String(s.commit) },
   { what: "applied", show: (s) => String(s.applied) },
   { what: "snapshot", show: (s) => String(s.snapshot) },
   { what: "members", show: (s) => s.members || "–" },
 ];
 
-/** @param {ServerState} s */
-function lastEntry(s) {
-  if (!s.lastIndex) return "–";
-  const term = s.tail.at(-1)?.[1];
-  return term === undefined ? String(s.lastIndex) : `${s.lastIndex} (T${term})`;
+/** Where a log ends: ``163 · T5`` if that is known, else ``132 to 163`` or ``≥ 132``. @param {ServerState} s */
+export function logEnd({ lastIndex, maxIndex, tail }) {
+  if (maxIndex === null) return lastIndex ? `≥ ${lastIndex}` : "unknown";
+  if (maxIndex > lastIndex) return `${lastIndex} to ${maxIndex}`;
+  if (!lastIndex) return "–";
+  return tail.length ? `${lastIndex} · T${tail.at(-1)?.[1]}` : String(lastIndex);
+}
+
+/** Whether no log fits both states. Otherwise, only the knowledge of it may have changed. @param {ServerState} was @param {ServerState} is */
+function endsElsewhere(was, is) {
+  if (is.lastIndex > (was.maxIndex ?? Infinity) || was.lastIndex > (is.maxIndex ?? Infinity)) return true;
+  // Both may end at one index, and differ in its term.
+  return [was, is].every((s) => s.lastIndex === s.maxIndex && s.tail.length > 0);
 }
