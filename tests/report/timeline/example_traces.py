@@ -81,7 +81,7 @@ def write(path: Path, events: list[Event]) -> None:
     trace.close()
 
 
-def write_example(path: Path) -> None:
+def write_example(path: Path, servers: int = 3) -> None:
     """An election, replication, weather, a loss, a delay, a cut, a crash, a restart; then two leaders."""
     vote = {"term": 1, "candidate_id": 0, "last_log_index": 0, "last_log_term": 0}
     entry = {"term": 1, "command": 2**63 - 1}
@@ -92,7 +92,7 @@ def write_example(path: Path) -> None:
     write(
         path,
         [
-            TestBegan(0, 1, "TestExample2B", "2B", 7, 3, "reliable", "plain"),
+            TestBegan(0, 1, "TestExample2B", "2B", 7, servers, "reliable", "plain"),
             *(ServerCreated(0, server, 1, 0, 0) for server in range(3)),
             *(Connected(MS, server) for server in range(3)),
             StepBegan(MS, "1", 20, "check that there is one leader"),

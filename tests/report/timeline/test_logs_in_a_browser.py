@@ -197,15 +197,43 @@ def test_a_run_without_stored_changes_has_no_menu_of_fields(open_page, tmp_path)
     assert open_page(watched(tmp_path, STATES)).is_hidden("#field")
 
 
-@pytest.mark.nightly
-def test_the_drawing_has_most_of_a_small_laptop_screen_beside_the_line_and_the_story(open_page, tmp_path):
-    page = open_page(watched(tmp_path, STATES), viewport={"width": 1366, "height": 768})
-    lanes, line, story = (
-        page.locator(each).bounding_box() for each in ("#plot", ".source [aria-current]", "#story")
-    )
-    assert lanes["width"] * lanes["height"] > 1366 * 768 / 2
-    assert max(box["y"] + box["height"] for box in (lanes, story)) <= 768
-    assert line["y"] + line["height"] <= story["y"]
+IS_UNCOVERED = """(element) => {
+    const { left, right, top, bottom } = element.getBoundingClientRect();
+    return [top + 2, bottom - 2].every((y) => element.contains(document.elementFromPoint((left + right) / 2, y)));
+}"""
+
+
+@pytest.mark.parametrize(
+    ("width", "height", "has_line"),
+    [
+        (1280, 720, True),
+        pytest.param(1280, 720, False, marks=pytest.mark.nightly),
+        pytest.param(1366, 768, True, marks=pytest.mark.nightly),
+        pytest.param(1440, 900, True, marks=pytest.mark.nightly),
+        pytest.param(1920, 1080, True, marks=pytest.mark.nightly),
+    ],
+)
+def test_a_laptop_shows_the_answer_the_lanes_and_the_logs_at_once(
+    open_page, tmp_path, width, height, has_line
+):
+    """Five servers, a long story, and a marked line at the end of a long listing."""
+    write_example(trace := tmp_path / "trace.jsonl", servers=5)
+    write_states(trace, [ServerState(server, 2, 0, term=1, log=((1, 2),)) for server in range(5)])
+    lines = [PLACE | {"line": line, "text": "x = 1", "values": "a long value " * 6} for line in range(6, 13)]
+    explanation = FAILED["failure"]["explanation"]
+    failure = FAILED["failure"] | {"explanation": explanation | {"moments": explanation["moments"] * 8}}
+    if has_line:
+        failure["code"] = PLACE | {"lines": lines}
+    write_report(trace, FAILED | {"failure": failure}, tmp_path / "page.html")
+    page = open_page(tmp_path / "page.html", viewport={"width": width, "height": height})
+    page.evaluate("new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))")
+
+    parts = ["#answer-head", ".cause", "#plot", "#story", "#logs-next", "#logs tbody tr:last-child"]
+    if has_line:
+        parts.append(".source [aria-current]")
+    assert [part for part in parts if not page.locator(part).evaluate(IS_UNCOVERED)] == []
+    assert page.evaluate("timeline.scene().layout.scrollable") < 1
+    story = page.locator("#story").bounding_box()
     page.click("#tab-event")
     assert page.locator("#story").bounding_box() == story
 

@@ -20,6 +20,8 @@ const LAST_MOMENTS = 6;
 const USUAL_WAY_NS = 5e6;
 /** What is in view around an event: so much that a message leans. */
 const AROUND_NS = 1e6;
+/** Pixels: the next lines often show what the marked one has done. */
+const BELOW_MARKED_LINE = 40;
 /** As in style.css. */
 const SMALL_SCREEN = "(max-width: 820px)";
 
@@ -37,6 +39,21 @@ export function setUpAnswer(app) {
   const place = () => (small.matches ? document.querySelector("main") : byId("page-failure"))?.prepend(byId("answer"));
   small.addEventListener("change", place);
   place();
+  // The panel has a size only while its tab is shown.
+  new ResizeObserver(revealMarkedLine).observe(byId("page-failure"));
+}
+
+/** Scrolls the listing, and then the panel if that is not enough. ``scrollIntoView`` would also move the page on a phone. */
+function revealMarkedLine() {
+  const marked = document.querySelector(".reason > .source [aria-current]");
+  if (!marked) return;
+  const panel = byId("page-failure");
+  for (const box of [marked.parentElement, panel]) {
+    const [line, room] = [marked.getBoundingClientRect(), box.getBoundingClientRect()];
+    const bottom = Math.min(room.bottom, panel.getBoundingClientRect().bottom);
+    const hidden = line.bottom + BELOW_MARKED_LINE - bottom;
+    if (hidden > 0) box.scrollTop += Math.min(hidden, line.top - room.top);
+  }
 }
 
 /** @param {App} app */
@@ -49,8 +66,8 @@ function reason({ result }) {
     ...part("what was seen", answer?.seen && el("p", {}, visible(answer.seen))),
     ...part(answer?.label === "seen" ? "what was seen" : answer?.label === "hint" ? "hint" : "cause", cause && el("p", { class: "cause" }, visible(cause))),
     ...part("hint", answer?.hint && el("p", {}, visible(answer.hint))),
-    ...part("evidence", failure?.witness && el("p", {}, visible(failure.witness))),
     ...source(result),
+    ...part("evidence", failure?.witness && el("p", {}, visible(failure.witness))),
     ...part("where threads wait", result.service?.waits.length ? el("pre", { class: "code" }, result.service.waits.map((line) => visible(line)).join("\n")) : undefined),
     ...part("Raft or service", result.blame && el("p", {}, visible(result.blame.text))),
     ...part("when the failure became likely", result.decided && el("p", {}, visible(`${result.decided.finding} ${result.decided.note}`))),

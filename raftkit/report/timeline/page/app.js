@@ -94,11 +94,11 @@ export class App {
     if (event < -1 || event >= this.model.count) return;
     this.selected = event;
     this.states = event < 0 ? [] : this.model.statesAt(event);
+    for (const listener of this.onSelect) listener(this);
     if (event >= 0) {
-      if (reveal) this.reveal(event);
+      if (reveal) this.reveal(event); // only now: the logs have been drawn, and have taken their room from the lanes
       byId("live").textContent = `${moment(this.model.at[event])}: ${this.model.sentence(event)}`;
     }
-    for (const listener of this.onSelect) listener(this);
     this.changed();
   }
 
@@ -131,8 +131,8 @@ export class App {
       const [from, to] = [Math.min(...calls.map((call) => call.from)), Math.min(Math.max(...calls.map((call) => call.to)), this.model.end)];
       this.view.show(from - (to - from) / 8, to + (to - from) / 4);
       const clerks = this.model.spans.calls.filter((own) => own.some((call) => calls.includes(call)));
-      this.scroll = this.scene().layout.scrollToClerks(clerks.length);
       this.select((line || lines.at(-1) || 0) - 1, { reveal: false });
+      this.scroll = this.scene().layout.scrollToClerks(clerks.length);
       return;
     }
     if (!(line > 0 && line <= this.model.count)) {

@@ -15,8 +15,7 @@ export const BAR = 9;
 /** Marks of what is asked of a server and what it logs stand above its bar, of what it does below. */
 export const ABOVE = -17;
 export const BELOW = 15;
-const LANE_LOWEST = 66;
-const LANE_LOWEST_NARROW = 54;
+const LANE_LOWEST = 44;
 const LANE_HIGHEST = 220;
 const CLERK_LANE = 38;
 const CLERKS_IN_VIEW = 4;
@@ -49,7 +48,7 @@ export class Layout {
     const clerks = filter.clerks.length * CLERK_LANE;
     const room = height - this.lanesY - Math.min(clerks, CLERKS_IN_VIEW * CLERK_LANE);
     const lanes = Math.max(filter.servers.length, 1);
-    this.laneHeight = Math.min(Math.max(room / lanes, this.isNarrow || clerks ? LANE_LOWEST_NARROW : LANE_LOWEST), LANE_HIGHEST);
+    this.laneHeight = Math.min(Math.max(room / lanes, LANE_LOWEST), LANE_HIGHEST);
     /** How far lanes can be scrolled. */
     this.scrollable = Math.max(lanes * this.laneHeight + clerks - (height - this.lanesY), 0);
     this.scroll = Math.min(Math.max(scroll, 0), this.scrollable);

@@ -13,9 +13,9 @@ import { brief } from "./text.js";
 /** @typedef {{key: string, head: string, value: (state: RecordedState, leader?: RecordedState) => string | number | undefined}} Field */
 
 /** Pixels, as the stylesheet has them. */
-const [NAME_WIDTH, FIELD_WIDTH, ENTRY_WIDTH, DIGIT_WIDTH, FOLD_PADDING] = [200, 60, 30, 7.5, 22];
+const [NAME_WIDTH, FIELD_WIDTH, ENTRY_WIDTH, DIGIT_WIDTH, FOLD_PADDING] = [190, 54, 30, 7.5, 22];
 /** A narrow screen scrolls sideways, and has this much for the logs. */
-const LEAST_ROOM = 320;
+const LEAST_ROOM = 280;
 /** Degrees of hue from one term to the next: the golden angle keeps near terms far apart. */
 const HUE_STEP = 137.5;
 const ROLES = ["leader", "candidate", "follower"];
@@ -31,13 +31,13 @@ const FIELDS = [
 ];
 
 const MARKS = [
-  ["log", "entry", "an entry, with its term"],
-  ["commit_index", "committed", "up to the commit index"],
-  ["last_applied", "applied", "last applied"],
-  ["next_index", "next", "the leader’s next index"],
-  ["match_index", "match", "the leader’s match index"],
-  ["log", "entry new", "changed in the last millisecond"],
-  ["log", "entry deleted", "deleted in the last millisecond"],
+  ["log", "entry", "entry’s term"],
+  ["commit_index", "committed", "committed"],
+  ["last_applied", "applied", "applied"],
+  ["next_index", "next", "next index"],
+  ["match_index", "match", "match index"],
+  ["log", "entry new", "changed in the last 1 ms"],
+  ["log", "entry deleted", "deleted in the last 1 ms"],
 ];
 
 /** @param {Set<string>} found  The fields that were found. */
