@@ -388,9 +388,9 @@ def test_the_end_of_a_log_is_shown_only_as_far_as_it_is_proved(open_page, tmp_pa
 
     steps = [
         (append(1, 1, (0, 0), 5, True), "5 · T1", ["– → 5 · T1"]),
-        (append(2, 2, (4, 2), 0, False), "3 to 5", []),
-        (append(3, 2, (3, 1), 1, True), "4 to 5", []),
-        (append(4, 2, (4, 2), 2, True), "6 · T2", ["4 to 5 → 6 · T2"]),
+        (append(2, 2, (4, 2), 0, False), "3–5", []),
+        (append(3, 2, (3, 1), 1, True), "4–5", []),
+        (append(4, 2, (4, 2), 2, True), "6 · T2", ["4–5 → 6 · T2"]),
         (append(5, 3, (5, 2), 1, True), "6 · T3", ["6 · T2 → 6 · T3"]),
         (append(6, 4, (1, 1), 1, True), "2 · T4", ["6 · T3 → 2 · T4"]),
         ([Started(7 * MS, 1, 7, 3, 5, True), SnapshotTaken(7 * MS, 1, 2, 9)], "3 · T5", []),
@@ -642,11 +642,8 @@ LINES_FOUND = {
 
 def test_search_finds_what_the_page_shows(open_page, report):
     page = open_page(report)
-    found = {}
-    for query in LINES_FOUND:
-        page.fill("#search", query)
-        press(page, "Enter")
-        found[query] = page.evaluate("timeline.search.hits.map((event) => event + 1)")
+    find = "(query) => { timeline.search.find(query); return timeline.search.hits.map((hit) => hit + 1); }"
+    found = {query: page.evaluate(find, query) for query in LINES_FOUND}
     assert found == LINES_FOUND
 
 

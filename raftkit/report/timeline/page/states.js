@@ -92,10 +92,10 @@ const SHOWN = [
   { what: "members", show: (s) => s.members || "–" },
 ];
 
-/** Where a log ends: ``163 · T5`` if that is known, else ``132 to 163`` or ``≥ 132``. @param {ServerState} s */
+/** Where a log ends: ``163 · T5`` if that is known, else ``132–163`` or ``≥ 132``. @param {ServerState} s */
 export function logEnd({ lastIndex, maxIndex, tail }) {
   if (maxIndex === null) return lastIndex ? `≥ ${lastIndex}` : "unknown";
-  if (maxIndex > lastIndex) return `${lastIndex} to ${maxIndex}`;
+  if (maxIndex > lastIndex) return `${lastIndex}–${maxIndex}`;
   if (!lastIndex) return "–";
   return tail.length ? `${lastIndex} · T${tail.at(-1)?.[1]}` : String(lastIndex);
 }
