@@ -333,6 +333,7 @@ def test_a_click_shows_an_event(open_page, report):
     page.wait_for_url(f"**#line={selected(page) + 1}")
 
 
+@pytest.mark.nightly
 def test_an_open_page_follows_its_address(open_page, report):
     """Also back and forward. An address that names no line of the trace shows the failure."""
     page = open_page(report)
@@ -376,6 +377,7 @@ def test_states_along_the_wire(open_page, report):
     assert not states[2]["connected"]
 
 
+@pytest.mark.nightly
 def test_the_end_of_a_log_is_shown_only_as_far_as_it_is_proved(open_page, tmp_path):
     """A follower that refuses a request may keep the conflicting entries or delete them."""
 
@@ -640,6 +642,7 @@ LINES_FOUND = {
 }
 
 
+@pytest.mark.nightly
 def test_search_finds_what_the_page_shows(open_page, report):
     page = open_page(report)
     find = "(query) => { timeline.search.find(query); return timeline.search.hits.map((hit) => hit + 1); }"

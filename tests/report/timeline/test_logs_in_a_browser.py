@@ -203,15 +203,10 @@ IS_UNCOVERED = """(element) => {
 }"""
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("width", "height", "has_line"),
-    [
-        (1280, 720, True),
-        pytest.param(1280, 720, False, marks=pytest.mark.nightly),
-        pytest.param(1366, 768, True, marks=pytest.mark.nightly),
-        pytest.param(1440, 900, True, marks=pytest.mark.nightly),
-        pytest.param(1920, 1080, True, marks=pytest.mark.nightly),
-    ],
+    [(1280, 720, True), (1280, 720, False), (1366, 768, True), (1440, 900, True), (1920, 1080, True)],
 )
 def test_a_laptop_shows_the_answer_the_lanes_and_the_logs_at_once(
     open_page, tmp_path, width, height, has_line
