@@ -61,10 +61,9 @@ def _list_pages() -> None:
     """The reference has two columns, so that the list fits on one screen."""
     from raftkit.support.manual import titles
 
-    print_text("Guides. To open a page, or the readme, run: raftkit docs PAGE")
+    print_text("Guides, then reference. To open a page, or the readme, run: raftkit docs PAGE")
     for name, title in titles("guides").items():
         print_text(f"  {name:<16}{title}")
-    print_text("Reference")
     entries = sorted((titles("reference") | titles(".")).items())
     half = (len(entries) + 1) // 2
     left = [f"  {name:<13}{title}" for name, title in entries[:half]]
