@@ -10,6 +10,7 @@ from raftkit.commands.perf.samples import read_samples
 from raftkit.commands.stress.command import StressCommand, first_lines
 from raftkit.errors import MachineFault
 from raftkit.model import Result, Verdict
+from raftkit.model.metrics import METRICS
 from raftkit.report.ending import CommandEnding
 from raftkit.report.screen.terminal import say
 from raftkit.runner.request import RunRequest
@@ -18,7 +19,7 @@ from raftkit.runs.batch.plan.spec import BatchSpec
 from raftkit.runs.batch.tally.counts import Line
 from raftkit.runs.batch.tally.progress import RunProgress
 from raftkit.runs.batch.views.reporters import View
-from raftkit.runs.batch.views.summary import last_lines
+from raftkit.runs.batch.views.summary import left_lines
 from raftkit.runs.batch.workers.suite_worker import SuiteWorker
 from raftkit.runs.batch.workers.task import BatchTask, TaskWorker
 from raftkit.suite import Test
@@ -31,7 +32,6 @@ class PerfBatch(StressCommand):
 
     Attributes:
         label: The version as the user has named it.
-        misfits: By workload, why it does not fit this Raft.
     """
 
     progress: RunProgress
@@ -43,8 +43,9 @@ class PerfBatch(StressCommand):
         self._title = sanitize_line(spec.titles[0]) if label == spec.versions[0].named else self.label
         self.spec = spec
         self.measurements = Measurements()
-        self.misfits: dict[str, str] = {}
         self.servers: set[int] = set()
+        self._reasons: dict[str, str] = {}  # by workload, why a run was vacuous or not applicable
+        self._sampled: set[tuple[str, str]] = set()  # each workload with its metrics
         self._metrics = {
             planned.name: test.measures for planned, test in zip(spec.tests, workloads, strict=True)
         }
@@ -62,19 +63,31 @@ class PerfBatch(StressCommand):
         )
         return not (ending.has_failure or is_cut_short)
 
+    @property
+    def misfits(self) -> dict[str, str]:
+        """By workload, why it does not fit this Raft."""
+        misfits = {}
+        for name, count in self.progress.tally.tests.items():
+            named = self._metrics[name] if self._metrics[name] != tuple(METRICS) else ()
+            if name in self._reasons:
+                unfit = count.vacuous + count.not_applicable
+                share = f" ({unfit} of {count.made} runs)" if unfit < count.made else ""
+                misfits[name] = self._reasons[name] + share
+            elif lacking := [metric for metric in named if (name, metric) not in self._sampled]:
+                misfits[name] = f"no run has a sample of {listed(lacking)}"
+        return misfits
+
     def misfit_lines(self) -> list[str]:
         """Name the workloads that do not fit this Raft, with one line for each reason."""
         by_reason = defaultdict(list)
-        for test in self.spec.tests:
-            if test.name in self.misfits:
-                count = self.progress.tally.tests[test.name]
-                unfit = count.vacuous + count.not_applicable
-                share = f" ({unfit} of {count.made} runs)" if unfit < count.made else ""
-                by_reason[self.misfits[test.name]].append(test.name + share)
+        for name, reason in self.misfits.items():
+            by_reason[reason].append(name)
         lines = []
         for reason, names in by_reason.items():
             verb = "do" if names[1:] else "does"
             lines.append(sanitize_line(f"{listed(names)} {verb} not fit {self.label}: {reason}"))
+        if self.spec.mode.latency and self.progress.tally.all.vacuous:
+            lines.append("an RPC takes twice the --latency, so timeouts must be longer than that")
         return lines
 
     def plan(self) -> BatchSpec:
@@ -100,12 +113,13 @@ class PerfBatch(StressCommand):
             *self.misfit_lines(),
         ]
         say((text, "yellow") for text in notes)
-        say(last_lines(progress, self.ending.word, self._title, self.ending.style))
+        counts = ", ".join(self.ending.count_texts())
+        say([*left_lines(progress), (f"{self.ending.word}  {counts}  {self._title}", self.ending.style)])
 
     def _measure(self, task: BatchTask, request: RunRequest, result: Result) -> None:
         assert task.test is not None
         if result.verdict in (Verdict.NOT_APPLICABLE, Verdict.VACUOUS) and result.failure:
-            self.misfits.setdefault(task.test.name, result.failure.summary)
+            self._reasons.setdefault(task.test.name, result.failure.summary)
         # A vacuous run counts, because it is the one whose commands have never finished.
         if result.verdict not in (Verdict.PASSED, Verdict.VACUOUS):
             return
@@ -118,6 +132,7 @@ class PerfBatch(StressCommand):
                 f"the trace of {task.test.name} was not written completely, so it cannot be measured"
             )
         self.servers.add(result.servers)
+        self._sampled.update((task.test.name, metric) for metric in run.by_metric)
         self.measurements.add(task.test.name, task.seed, run)
 
 

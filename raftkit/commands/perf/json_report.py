@@ -41,6 +41,6 @@ def _result(batch: PerfBatch) -> dict[str, Any]:
         **batch.ending.as_json(),
         "folder": str(batch.progress.folder),
         "metrics": metrics,
-        "misfits": batch.misfits,
+        "misfits": batch.misfits if batch.has_figures else {},
         "groups": [group_report(batch.progress, group) for group in batch.progress.tally.groups],
     }

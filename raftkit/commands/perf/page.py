@@ -67,7 +67,7 @@ def _distributions(table: PerfTable, colours: tuple[str, ...]) -> Iterator[_Plot
         axes = figure.add_axes((0.13, 0.18, 0.83, 0.78), xlabel="ms", ylabel="% finished", ylim=(0, 102))
         for samples, colour in zip(versions, colours, strict=True):
             _draw_distribution(axes, samples, colour)
-        if max(finished) > 30 * max(min(finished), SHORTEST_MS):
+        if max(finished) > 100 * max(min(finished), SHORTEST_MS):
             axes.set_xscale("log")
             axes.xaxis.set(major_formatter=_NUMBER, minor_locator=NullLocator())
         else:
@@ -111,13 +111,14 @@ def _runs_over_time(table: PerfTable, colours: tuple[str, ...]) -> Iterator[_Plo
             xlabel="virtual time, s", xlim=(0, 1.01 * max(run.end_ns for _, run, _ in runs) / SECOND or 1)
         )
         seed, _ = first_runs[test.name]
-        yield _Plot(f"{test.name}, seed {seed}: {test.title}", _svg(figure))
+        title = "" if test.title == test.id else f": {test.title}"
+        yield _Plot(f"{test.name}, seed {seed}{title}", _svg(figure))
 
 
 def _draw_run(axes: Axes, run: RunSamples, colour: str) -> None:
-    finished = [wait for wait in run.waits if wait.applied_ns < inf]
-    calls = [wait.asked_ns / SECOND for wait in finished]
-    times = [max((wait.applied_ns - wait.asked_ns) / MS, SHORTEST_MS) for wait in finished]
+    finished = [command for command in run.commands if command.applied_ns < inf]
+    calls = [command.sent_ns / SECOND for command in finished]
+    times = [max((command.applied_ns - command.sent_ns) / MS, SHORTEST_MS) for command in finished]
     axes.plot(calls, times, "o", markersize=4, color=colour, rasterized=len(times) > MOST_POINTS)
     axes.set(ylabel="ms", yscale="log" if times else "linear")
     if times:
@@ -130,7 +131,7 @@ def _draw_run(axes: Axes, run: RunSamples, colour: str) -> None:
         axes.autoscale_view()
 
     top_edge = axes.get_xaxis_transform()  # x is a time, and y is 1 at the top
-    lost = [wait.asked_ns / SECOND for wait in run.waits if wait.applied_ns == inf]
+    lost = [command.sent_ns / SECOND for command in run.commands if command.applied_ns == inf]
     axes.plot(
         lost, [0.95] * len(lost), "x", color="black", transform=top_edge, rasterized=len(lost) > MOST_POINTS
     )

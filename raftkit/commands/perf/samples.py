@@ -9,7 +9,7 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from math import inf
-from typing import Any, NamedTuple
+from typing import Any
 
 from raftkit.model import MS, SECOND
 from raftkit.trace import (
@@ -35,11 +35,21 @@ SHORTEST_IDLE_NS = SECOND
 """A shorter idle time has too few heartbeats to give their rate."""
 
 
-class TimedCommand(NamedTuple):
-    """A command that a server has accepted. ``applied_ns`` is infinite if that server never applied it."""
+@dataclass(slots=True, kw_only=True)
+class TimedCommand:
+    """A command that a server has accepted.
 
+    Attributes:
+        sent_ns: When its client first called ``start``, even if that server refused.
+        asked_ns: The first call that was accepted.
+        applied_ns: When a server that had accepted it applied it; infinite for never.
+        term: The term of the latest server that has accepted it.
+    """
+
+    sent_ns: int
     asked_ns: int
     applied_ns: float
+    term: int
 
 
 @dataclass(slots=True)
@@ -57,11 +67,10 @@ class RunSamples:
 
     Attributes:
         by_metric: The samples, with times in milliseconds.
-        waits: Each command as its client saw it, from the first call of ``start``, even a refused one.
     """
 
     by_metric: dict[str, list[float]]
-    waits: list[TimedCommand]
+    commands: list[TimedCommand]
     outages: list[Outage]
     end_ns: int
 
@@ -117,7 +126,7 @@ def _samples(
         if loaded and ended_ns > began_ns:  # a single server in Go takes no time at all
             by_metric["throughput"] = [finished * SECOND / (ended_ns - began_ns)]
     by_metric = {metric: samples for metric, samples in by_metric.items() if samples and metric in metrics}
-    return RunSamples(by_metric=by_metric, waits=commands.waits(), outages=outages.all, end_ns=end_ns)
+    return RunSamples(by_metric=by_metric, commands=accepted, outages=outages.all, end_ns=end_ns)
 
 
 def _latencies(commands: list[TimedCommand]) -> list[float]:
@@ -177,23 +186,31 @@ class _Commands:
 
     def accepted(self) -> list[TimedCommand]:
         """Return the accepted commands in the order of their calls."""
-        return sorted(
-            TimedCommand(_asked_ns(started), self._applied_ns(started)) for started in self._accepted
-        )
+        commands = []
+        under_way: dict[str, list[TimedCommand]] = defaultdict(list)  # a suite may use one value many times
+        first_asked_ns = dict(self._first_asked_ns)
+        for started in sorted(self._accepted, key=_asked_ns):
+            text, asked_ns, applied_ns = repr(started.command), _asked_ns(started), self._applied_ns(started)
+            alike = under_way[text] = [
+                command for command in under_way[text] if command.applied_ns > asked_ns
+            ]
+
+            # A client that sends its command again to a new leader still waits for that one command.
+            if resent := next((command for command in alike if command.term != started.term), None):
+                resent.applied_ns = min(resent.applied_ns, applied_ns)
+                resent.term = started.term
+                continue
+            sent_ns = first_asked_ns.pop(text, asked_ns)
+            commands.append(
+                TimedCommand(sent_ns=sent_ns, asked_ns=asked_ns, applied_ns=applied_ns, term=started.term)
+            )
+            alike.append(commands[-1])
+        return commands
 
     def count_never_accepted(self) -> int:
         """Count the commands for which a client has found no leader. One refusal alone is no search for a leader."""
         accepted = {repr(started.command) for started in self._accepted}
         return sum(count > 1 and command not in accepted for command, count in self._refusals.items())
-
-    def waits(self) -> list[TimedCommand]:
-        """Return the accepted commands, each from its first call. One that is sent once more begins anew."""
-        first_asked_ns = dict(self._first_asked_ns)
-        waits = []
-        for started in self._accepted:
-            asked_ns = first_asked_ns.pop(repr(started.command), _asked_ns(started))
-            waits.append(TimedCommand(asked_ns, self._applied_ns(started)))
-        return waits
 
     def _applied_ns(self, started: Started) -> float:
         for at_ns, command in self._applies.get((started.server, started.index), ()):

@@ -60,7 +60,7 @@ def run_perf(against: str | None, options: BatchOptions) -> int:
             say(table.lines())
             changes, page = table.changes, _write_page(table, folder)
         else:
-            say([("nothing was measured: no workload has given a command to this Raft", "bold yellow")])
+            say([("nothing was measured; `raftkit docs perf` says what each metric needs", "bold yellow")])
             verdict = RunVerdict.EMPTY if verdict is RunVerdict.PASSED else verdict
     if options.json:
         report = perf_report(batches, verdict, changes, page)

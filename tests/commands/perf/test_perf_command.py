@@ -139,7 +139,11 @@ def test_a_workload_that_does_not_fit_says_so(tmp_path):
     (result,) = report["results"]
     assert (list(result["misfits"]), list(result["metrics"])) == (["TestFailoverPerf"], ["catch_up"])
     assert "TestFailoverPerf does not fit" in screen
-    assert perf(tmp_path, "TestInitialElection2A --seeds 1", 5)[0]["verdict"] == "empty"
+
+    suite = "part: mine\ntests:\n  TestCalm: {servers: 3, measures: [failover], steps: [submit: 1]}\n"
+    (tmp_path / "calm.yaml").write_text(suite)
+    report, _ = perf(tmp_path, "calm.yaml --seeds 1", 5)
+    assert (report["verdict"], list(report["results"][0]["misfits"])) == ("empty", ["TestCalm"])
 
 
 @pytest.mark.nightly

@@ -15,7 +15,7 @@ from raftkit.commands.perf.table import number_text
 def measured(samples_of_seed, metric="failover", seeds=12):
     measurements = Measurements()
     for seed in range(seeds):
-        run = RunSamples(by_metric={metric: samples_of_seed(seed)}, waits=[], outages=[], end_ns=0)
+        run = RunSamples(by_metric={metric: samples_of_seed(seed)}, commands=[], outages=[], end_ns=0)
         measurements.add("TestAny", seed, run)
     return measurements
 

@@ -96,6 +96,26 @@ def test_a_command_that_is_overwritten_never_finishes_and_makes_no_load():
     assert found["commit_latency"] == [inf, 10]
 
 
+@pytest.mark.parametrize("old_leader", [[], [apply(700, 1, command="a")]], ids=["is gone", "applies it late"])
+def test_a_command_that_is_sent_again_to_a_new_leader_is_one_command(old_leader):
+    sent_twice = (
+        start(10, 1, command="a"),
+        start(300, 2, 1, command="a", term=2),
+        apply(320, 2, 1, command="a"),
+    )
+    found = samples(*sent_twice, start(400, 3, 1, term=2), apply(410, 3, 1), *old_leader)
+    assert found["commit_latency"] == [310, 10]
+    assert "loaded_latency" not in found
+
+
+def test_commands_with_the_same_value_are_not_merged():
+    at_once = [start(10, index, command="a") for index in (1, 2)] + [
+        apply(20, index, command="a") for index in (1, 2)
+    ]
+    found = samples(*at_once, start(30, 3, command="a", term=2), apply(35, 3, command="a"))
+    assert (found["loaded_latency"], found["commit_latency"]) == ([10, 10], [5])
+
+
 def test_a_command_that_finds_no_leader_never_finishes():
     assert samples(refusal(1, "a"), refusal(2, "a"))["commit_latency"] == [inf]
     assert samples(refusal(1, "a"), refusal(1, "b")) == {}
@@ -126,7 +146,7 @@ def test_a_failover_ends_with_a_command_from_after_the_crash():
     before = start(0, 1), apply(5, 1), *crash(100, 0), apply(101, 1, server=1), refusal(102, "c2")
     run = run_of(*before, start(400, 2, server=1, term=2), apply(420, 2, server=1))
     assert run.by_metric["failover"] == [320]
-    assert run.waits[-1] == (102 * MS, 420 * MS)
+    assert (run.commands[-1].sent_ns, run.commands[-1].applied_ns) == (102 * MS, 420 * MS)
     assert [(outage.text, outage.began_ns, outage.ended_ns) for outage in run.outages] == [
         ("S0 down", 100 * MS, inf)
     ]
