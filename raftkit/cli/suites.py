@@ -39,7 +39,7 @@ def _overview() -> None:
     for path in sorted(suites_dir().rglob("*.yaml")):
         suite, name = load_suite(path), path.relative_to(suites_dir()).with_suffix("").as_posix()
         print_text(f"{shown_part(name):<18}{len(suite.tests):>5}  {suite.title}")
-    print_text("\nto list or run a suite: `raftkit suites list storm`, `raftkit test storm`")
+    print_text("to list or run a suite: `raftkit suites list storm`, `raftkit test storm`")
     print_text("to see the steps of a test: raftkit suites show TestCrashStorm")
 
 

@@ -51,7 +51,7 @@ def test_suites_are_listed(raftkit) -> None:
 @pytest.mark.slow
 def test_the_overview_of_suites_fits_on_one_screen_and_leads_to_every_test(raftkit) -> None:
     lines = raftkit("suites").stdout.splitlines()
-    rows = [line.split()[:2] for line in lines[1 : lines.index("")]]
+    rows = [line.split()[:2] for line in lines[1:-2]]
     listed = [raftkit("suites", "list", suite).stdout for suite, _ in rows]
 
     assert len(lines) < 24
