@@ -47,7 +47,9 @@ def test_exports_name_a_duplicate_and_draw_its_request_but_no_reply() -> None:
     arrows: dict[tuple[str, int], list[tuple[int, float]]] = {}
     for part in json.loads("".join(chrome_trace(EVENTS, "x")))["traceEvents"]:
         if part["ph"] in "sf":
-            arrows.setdefault((part["cat"], part["id"]), []).append((part["tid"] - 1, part["ts"] / 1000))
+            ends = arrows.setdefault((part["cat"], part["id"]), [])
+            microseconds = round(part["ts"])  # events of one moment are a few nanoseconds apart
+            ends.insert(0 if part["ph"] == "s" else len(ends), (part["tid"] - 1, microseconds / 1000))
     assert sorted((category, ends) for (category, _), ends in arrows.items()) == [
         ("duplicate", [(0, 1), (1, 90)]),
         ("reply", [(1, 2), (0, 95)]),

@@ -6,10 +6,21 @@ from itertools import combinations
 from pathlib import Path
 
 import pytest
-from logs_data import DATA
+from logs_data import DATA, began
+from viewers import read_perfetto
 
 from raftkit.report.export import SHIVIZ_EXPRESSION, chrome_trace
-from raftkit.trace import Event, RpcAnswered, RpcDelivered, RpcReplied, RpcSent, read_trace
+from raftkit.trace import (
+    Event,
+    RpcAnswered,
+    RpcDelivered,
+    RpcReplied,
+    RpcSent,
+    ServerCrashed,
+    ServerCreated,
+    StepBegan,
+    read_trace,
+)
 from raftkit.trace.causality import Clock, VectorClocks, host_of
 
 TWO_LEADERS = DATA / "two_leaders.jsonl"
@@ -79,7 +90,7 @@ def test_chromes_slices_are_nested_and_its_arrows_have_both_ends() -> None:
     slices = json.loads("".join(chrome_trace(EVENTS, "x")))["traceEvents"]
     stacks: dict[int, list[float]] = {}
     arrows: dict[str, list[str]] = {}
-    for part in slices:
+    for part in sorted(slices, key=lambda part: part.get("ts", 0)):
         if part["ph"] == "B":
             stacks.setdefault(part["tid"], []).append(part["ts"])
         elif part["ph"] == "E":
@@ -94,6 +105,32 @@ def test_chromes_slices_are_nested_and_its_arrows_have_both_ends() -> None:
     names = {part["args"]["name"] for part in slices if part.get("name") == "thread_name"}
     assert names == {"tester", "S0", "S1", "S2"}
     assert {"leader T1", "leader T2", "candidate T2"} <= {part.get("name") for part in slices}
+
+
+def test_perfetto_keeps_the_order_of_events_at_one_moment() -> None:
+    """Roles and steps begin and end at the moment of other events, and the step "empty" takes no time."""
+    call = 1, 0, 1, "request_vote"
+    events = [
+        began(),
+        StepBegan(0, "1", 1, "outer"),
+        ServerCreated(0, 0, 1, 0, 0),
+        ServerCreated(0, 1, 1, 0, 0),
+        StepBegan(1000, "1.1", 2, "empty"),
+        StepBegan(1000, "1.2", 3, "next"),
+        RpcSent(1000, *call, 9, {"term": 1, "candidate_id": 0}),
+        RpcDelivered(2000, *call),
+        RpcReplied(2000, *call, 9, {"term": 1, "vote_granted": True}),
+        ServerCrashed(2000, 1, 1),
+        ServerCreated(2000, 1, 2, 0, 0),
+        RpcAnswered(3000, *call),
+    ]
+    imported = read_perfetto("".join(chrome_trace(events, "x")))
+
+    assert [(sent.split()[0], arrived.split()[0]) for sent, arrived in imported.arrows] == [
+        ("→", "from"),
+        ("answers", "✓"),
+    ]
+    assert imported.slices[1].index("candidate T1") < imported.slices[1].index(imported.arrows[0][0])
 
 
 def test_a_file_is_whole_or_not_there(raftkit, tmp_path: Path) -> None:

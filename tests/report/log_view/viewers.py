@@ -71,9 +71,9 @@ PHASES = {"B", "E", "X", "i", "s", "f", "M"}
 def read_perfetto(text: str) -> PerfettoTrace:
     """Import a document as Perfetto does; an assertion fails where Perfetto counts an error, and draws less.
 
-    Microseconds become whole nanoseconds, and what is behind them is cut off. Events are ordered by time, those of one moment as they stand in the file. Slices of a track are nested. An arrow
-    belongs to the innermost slice that is open on its track then; its id is a number, and its ends share category,
-    name and id.
+    Microseconds become whole nanoseconds, and what is behind them is cut off. Events are ordered by `_sort_key`.
+    Slices of a track are nested, and a slice that is still open when its parent ends is cut off there. An arrow belongs
+    to the innermost slice that is open on its track then; its id is a number, and its ends share category, name and id.
     """
     document = json.loads(text)
     trace = PerfettoTrace()
@@ -83,14 +83,18 @@ def read_perfetto(text: str) -> PerfettoTrace:
         assert part["ph"] in PHASES, part
         assert type(part["pid"]) is int, part
         assert part["ph"] == "M" or (type(part["tid"]) is int and type(part["ts"]) in (int, float)), part
+        assert part.get("tid") != 0, ("Perfetto takes thread 0 for the main thread", part)
         assert part["ph"] == "E" or (type(part["name"]) is str and part["name"]), part
-    timed = [(int(part["ts"] * 1000), part) for part in document["traceEvents"] if part["ph"] != "M"]
-    for at, part in sorted(timed, key=lambda pair: pair[0]):
+    timed = [part for part in document["traceEvents"] if part["ph"] != "M"]
+    for part in sorted(timed, key=_sort_key):
+        at, _ = _sort_key(part)
         phase, track = part["ph"], part["tid"]
         stack = stacks.setdefault(track, [])
         if phase in "BEX":
             while stack and stack[-1][1] <= at:
                 stack.pop()
+        if phase in "BX":
+            assert not stack or stack[-1][1] == float("inf"), ("a slice inside an event", part, stack[-1])
         if phase == "B":
             stack.append((part["name"], float("inf")))
         elif phase == "E":
@@ -99,7 +103,6 @@ def read_perfetto(text: str) -> PerfettoTrace:
         elif phase == "X":
             end = at + int(part["dur"] * 1000)
             assert part["dur"] >= 0, part
-            assert not stack or end <= stack[-1][1], ("slices overlap", part, stack[-1])
             stack.append((part["name"], end))
         elif phase == "i":
             assert part["s"] in "gpt", part
@@ -110,6 +113,15 @@ def read_perfetto(text: str) -> PerfettoTrace:
     assert all(end != float("inf") for stack in stacks.values() for _, end in stack), "a slice never ends"
     trace.loose = len(starts)
     return trace
+
+
+def _sort_key(part: dict[str, Any]) -> tuple[int, float]:
+    """Order events as `SlowOperatorLess` in Perfetto's `src/trace_processor/sorter/trace_sorter.h` does.
+
+    Of one moment, it takes the ends, then the complete events from the longest, then all others as the file has them.
+    """
+    ranks = {"E": float("-inf"), "X": -part.get("dur", 0)}
+    return int(part["ts"] * 1000), ranks.get(part["ph"], 0)
 
 
 def _arrow(
