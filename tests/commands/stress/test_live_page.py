@@ -15,6 +15,7 @@ from unittest.mock import Mock
 import pytest
 from waiting import PATIENCE_SECONDS
 
+from raftkit.cli.commands import run
 from raftkit.runs.batch.views.live_page import LivePage, PageProblem, PageProgress, page
 
 
@@ -120,3 +121,33 @@ def test_the_page_is_closed_only_after_its_last_answer_is_written(monkeypatch: p
     assert json.loads(get(f"{shown.address}state")[1])["is_over"]
     closing.join()
     assert order == ["answer", "closed"]
+
+
+@pytest.mark.slow
+def test_each_state_names_the_results_and_only_the_last_is_final(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    """A tab may see any of them last."""
+    states: list[PageProgress] = []
+    monkeypatch.setattr(LivePage, "show", lambda _, state: states.append(state))
+    monkeypatch.chdir(tmp_path)
+    run(
+        [
+            "stress",
+            "TestInitialElection2A",
+            "--impl",
+            "reference",
+            "-n",
+            "1",
+            "-j",
+            "1",
+            "-o",
+            "results",
+            "--page",
+        ]
+    )
+
+    *earlier, last = states
+    assert {state.folder and state.folder.absolute() for state in states} == {tmp_path / "results"}
+    assert (earlier[0].done, any(state.is_final for state in earlier)) == (0, False)
+    assert (last.done, last.is_final) == (1, True)

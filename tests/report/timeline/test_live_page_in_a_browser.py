@@ -1,10 +1,17 @@
 """The page of long work as people use it while its numbers change."""
 
+from dataclasses import replace
+from pathlib import Path
+
 import pytest
 
 from raftkit.runs.batch.views.live_page import LivePage, PageProblem, PageProgress, PageRow, PageTest
 
 pytestmark = pytest.mark.slow
+
+EIGHT_RUNS = PageProgress(
+    title="raft.py", done=8, total=30, failed=8, seconds_left=9, problems=[], folder=Path("/lab/results")
+)
 
 
 def problems(*counts):
@@ -127,3 +134,46 @@ def test_a_cause_arrives_later_and_the_timeline_can_be_reached_after_the_end(bro
     assert command.startswith("raftkit timeline ")
     assert page.evaluate("document.documentElement.scrollWidth") == 390
     page.close()
+
+
+@pytest.fixture
+def sleeping_tab(browser, monkeypatch, served):
+    """A tab that has seen 8 of 30 runs, and asks again only when the test moves its clock."""
+    monkeypatch.setattr("raftkit.runs.batch.views.live_page.LOOKS_SECONDS", 0)  # closing waits for no tab
+    served.show(EIGHT_RUNS)
+    page = browser.new_page()
+    page.clock.install(time=0)
+    page.clock.pause_at(3600)
+    page.goto(served.address)
+    page.wait_for_selector("#numbers b")
+    yield page
+    page.close()
+
+
+def wake(page, note):
+    """Let the tab ask once, and wait for the note that it should show then."""
+    page.clock.run_for(1000)
+    page.wait_for_selector(f"#note:has-text('{note}')")
+
+
+def test_a_tab_that_misses_the_end_says_that_it_is_out_of_date(sleeping_tab, served):
+    served.show(replace(EIGHT_RUNS, done=30, failed=30, is_final=True))
+    served.close()
+    wake(sleeping_tab, "out of date")
+    assert sleeping_tab.title().startswith("Out of date: 8 failed")
+    assert "The results are in /lab/results" in sleeping_tab.inner_text("body")
+
+
+def test_only_final_counts_end_the_session_on_the_page(sleeping_tab, served):
+    """The command first does not answer, as after Ctrl-Z, and then goes on to its end."""
+    sleeping_tab.route("**/state", lambda route: route.abort(), times=1)
+    wake(sleeping_tab, "out of date")
+    served.show(replace(EIGHT_RUNS, done=30, failed=30, is_final=True))
+    wake(sleeping_tab, "The session has ended.")
+    assert sleeping_tab.title().startswith("30 failed, 30 done")
+    assert "The results are in /lab/results" in sleeping_tab.inner_text("body")
+
+
+def test_a_command_that_crashes_leaves_no_counts_as_final(sleeping_tab, served):
+    served._is_over = True  # as while the page closes, and still answers
+    wake(sleeping_tab, "out of date")

@@ -3,9 +3,8 @@
  */
 
 const EVERY_MS = 1000;
-const MOST_SILENT = 3;
+const PATIENCE_MS = 10000; // a suspended command accepts a request, and never answers it
 const byId = (id) => document.getElementById(id);
-let silent = 0;
 const drawn = new Map(); // the items of each list; an item stays, so that the focus and a selected command stay, too
 
 function el(tag, name, ...children) { // text goes in as text, always
@@ -78,24 +77,31 @@ function showText(id, text) {
 }
 
 function statusText(progress, isOver) {
-  if (isOver) return "The command has ended. Its last lines in the terminal say where the results are.";
+  if (progress.is_final) return "The session has ended.";
+  if (isOver) return "This page is out of date: the command has ended or does not answer, and has sent no final counts.";
   if (progress.is_explaining) return "The runs have ended. raftkit now looks for the causes and their lines.";
+  if (progress.title === undefined) return "The session has just begun.";
   return progress.seconds_left === null ? "" : time(progress.seconds_left);
 }
 
 function draw(progress, isOver) {
   const { title, done, total, failed, problems, checked, findings } = progress;
+  const isStale = isOver && !progress.is_final;
+  document.body.classList.toggle("stale", isStale);
+  showText("note", statusText(progress, isOver));
   if (title === undefined) return;
+  byId("results").hidden = !(progress.folder && (isOver || progress.is_final));
+  showText("folder", progress.folder ?? "");
   const found = findings.length;
   document.title = `${failed ? `${failed} failed, ` : ""}${found ? `${found} ${plural(found, "finding")}, ` : ""}${done} done – raftkit`;
+  if (isStale) document.title = `Out of date: ${document.title}`;
   byId("title").textContent = title;
   const bar = byId("bar");
-  if (total === null && !isOver) bar.removeAttribute("value");
+  if (total === null && !progress.is_final) bar.removeAttribute("value");
   else Object.assign(bar, { max: total || done || 1, value: done });
   byId("numbers").replaceChildren(number(done, total === null ? "runs" : `of ${total.toLocaleString("en")} runs`), number(failed, "failed", failed ? "failed" : ""));
   const checkedRuns = `${checked.toLocaleString("en")} ${plural(checked, "checked run")}`;
   if (checked) byId("numbers").append(number(found, `${plural(found, "finding")} in ${checkedRuns}`, found ? "found" : ""));
-  showText("note", statusText(progress, isOver));
   showText("notes", progress.notes.join("\n"));
   showText("pace", progress.pace);
   showText("verdict", progress.verdict);
@@ -133,17 +139,15 @@ function drawProblems(list, problems, isOver) {
 let last = {};
 async function look() {
   try {
-    const { is_over, progress } = await (await fetch("state", { cache: "no-store" })).json();
+    const answer = await fetch("state", { cache: "no-store", signal: AbortSignal.timeout(PATIENCE_MS) });
+    const { is_over, progress } = await answer.json();
     last = progress;
-    silent = 0;
     draw(progress, is_over);
     if (is_over) return;
   } catch {
-    silent += 1;
-    if (silent >= MOST_SILENT) {
-      draw(last, true);
-      return;
-    }
+    // The command may have ended while this tab slept, or been killed. It may also come back, so keep asking.
+    draw(last, true);
+    if (last.is_final) return;
   }
   setTimeout(look, EVERY_MS);
 }

@@ -89,6 +89,8 @@ class PageProgress:
         checked: The further runs of a hunt, in which the ``findings`` were made.
         pace: A sentence with the time so far, and the speed.
         verdict: The first word of the last line in the terminal; empty until the end.
+        folder: Where the results are; None if they are not kept. Every state has it, since a tab may miss the last.
+        is_final: Whether the counts cannot change any more. A command that crashes closes its page without that.
     """
 
     title: str
@@ -104,6 +106,8 @@ class PageProgress:
     notes: Sequence[str] = ()
     is_explaining: bool = False
     verdict: str = ""
+    folder: Path | None = None
+    is_final: bool = False
 
 
 @contextlib.contextmanager
@@ -168,6 +172,8 @@ class LivePage:
             "notes": [*map(_clean, progress.notes)],
             "is_explaining": progress.is_explaining,
             "verdict": progress.verdict,
+            "folder": progress.folder and sanitize_line(str(progress.folder.absolute())),
+            "is_final": progress.is_final,
         }
 
     def _problem(self, problem: PageProblem) -> dict[str, Any]:

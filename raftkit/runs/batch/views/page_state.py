@@ -48,6 +48,8 @@ def page_state(progress: RunProgress, *, is_explaining: bool = False, is_over: b
         ],
         is_explaining=is_explaining,
         verdict=progress.ending.word if is_over else "",
+        folder=progress.folder if progress.is_kept else None,
+        is_final=is_over,
     )
 
 
