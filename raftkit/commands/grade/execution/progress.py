@@ -11,7 +11,7 @@ MOST_NAMED = 4
 
 
 def progress_of(
-    book: Gradebook, folder: Path, done: int, total: int, seconds_left: float | None
+    book: Gradebook, folder: Path, done: int, total: int, seconds_left: float | None, *, is_final: bool
 ) -> PageProgress:
     """Return the state for the page, from the current gradebook; ``folder`` is the grading's."""
     groups: dict[tuple[str, str, str], list[tuple[str, RunGrade]]] = {}
@@ -28,6 +28,8 @@ def progress_of(
         failed=sum(map(len, by_number)),
         seconds_left=seconds_left,
         problems=[_problem(group, folder) for group in by_number],
+        folder=folder,
+        is_final=is_final,
     )
 
 
