@@ -207,6 +207,7 @@ class SourceLine:
         has_run: Whether it ran in the call that is shown; None if that is not known, or if it is no statement.
         rank: In an excerpt, the lines with the highest ranks are the first to give way on a small screen.
         blank_above: How many lines directly above it do nothing: empty ones, comments, prints and closing brackets.
+        when: ``earlier``, ``later`` or ``later on S1``, if it is shown in another call or round than the marked line.
     """
 
     file: str
@@ -217,6 +218,7 @@ class SourceLine:
     has_run: bool | None = None
     rank: int = 0
     blank_above: int = 0
+    when: str = ""
 
 
 class CodeBasis(StrEnum):

@@ -150,16 +150,20 @@ def listing(code: Code) -> list[ListingRow]:
     rows: list[ListingRow] = []
     shown = code.excerpt[:MOST_FULL_LINES] or code.lines[:MOST_LINES]
     is_one_file = all(line.file == code.file for line in shown)
-    for (file, function), lines in groupby(shown, lambda line: (line.file, line.function)):
-        if rows or (file, function) != (code.file, code.function):
+    for (file, function), group in groupby(shown, lambda line: (line.file, line.function)):
+        lines = list(group)
+        # If all lines of a function are from another pass, its heading says so once.
+        when = lines[0].when if all(line.when == lines[0].when for line in lines) else ""
+        if rows or when or (file, function) != (code.file, code.function):
             name = f"in {function}" if function else "declared"  # constants stand outside of functions
             name += "" if is_one_file else f" ({Path(file).name})"
+            name += f", which ran {when}" if when else ""
             rows.append(ListingRow(text=shorten(sanitize_line(name), LONGEST_TEXT)))
-        rows += _rows_of_function(code, list(lines))
+        rows += _rows_of_function(code, lines, when)
     return rows
 
 
-def _rows_of_function(code: Code, lines: list[SourceLine]) -> Iterator[ListingRow]:
+def _rows_of_function(code: Code, lines: list[SourceLine], heading_when: str) -> Iterator[ListingRow]:
     texts = [sanitize_lines(line.text).replace("\n", " ").rstrip() for line in lines]
     for place, (line, text) in enumerate(zip(lines, dedent("\n".join(texts)).split("\n"), strict=True)):
         if place and not 0 < line.line - lines[place - 1].line <= 1 + line.blank_above:
@@ -168,10 +172,11 @@ def _rows_of_function(code: Code, lines: list[SourceLine]) -> Iterator[ListingRo
         mark = _mark(code) if is_place else " "
         is_skipped = line.has_run is False and mark == " "
         begins_skip = is_skipped and not (place and lines[place - 1].has_run is False)
+        values = f"{line.when}: {line.values}" if line.values and line.when != heading_when else line.values
         yield ListingRow(
             number=line.line,
             text=shorten(text, LONGEST_TEXT),
-            values=NOT_RUN if begins_skip else shorten(sanitize_line(line.values), LONGEST_TEXT),
+            values=NOT_RUN if begins_skip else shorten(sanitize_line(values), LONGEST_TEXT),
             is_blamed=mark != " ",
             mark=mark,
             is_skipped=is_skipped,

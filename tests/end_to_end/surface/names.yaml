@@ -117,7 +117,7 @@ json: added_hint advice all also_seen among apart apart_only app_variables at_ns
   side_failure skipped_checks slow_places slow_seconds source state status step still students submission suite suites
   summary suspicions system target term terms test tests tests_not_run text threads title to_decide topic trace
   trace_digest trace_line unrelated until_ns values verdict version versions visit voters waits warnings watch_note what
-  who why_no_crashes with_crashes with_fields with_slow_places without witness work workload wrong
+  when who why_no_crashes with_crashes with_fields with_slow_places without witness work workload wrong
 events: test_began step_began warned server_created parts_declared server_crashed connected disconnected network_changed
   fault_began fault_bit fault_ended held rpc_sent rpc_delivered rpc_replied rpc_delayed rpc_duplicated rpc_dropped
   rpc_answered rpc_failed persisted file_synced power_lost save_failed timeout_drawn started state_read change_asked

@@ -9,7 +9,7 @@ from watching import edited, marked, watch
 from raftkit.model import CodeBasis
 from raftkit.report.failure.failure_layout import failure_text
 from raftkit.report.failure.short_failure import cause_of
-from raftkit.report.failure.source_listing import around_marked, listing
+from raftkit.report.failure.source_listing import GAP, around_marked, listing, with_whole_function
 from raftkit.report.reported_result import ReportedResult
 from raftkit.support.paths import impls_dir
 
@@ -113,6 +113,37 @@ def test_the_outcome_of_an_earlier_round_does_not_stand_beside_a_condition(tmp_p
     assert (other.values, bool(other.has_run)) == ("", False)
 
 
+def test_a_function_that_ran_in_an_earlier_pass_says_so(tmp_path):
+    """The server has last set commit_index as a follower. That call is listed below the marked write."""
+    raft = edited(tmp_path, (" and self.log.term_at(index) == self.current_term:", ":"))
+    code = watch(raft, "2C::TestFigure82C", tmp_path).blamed().code
+    rows = listing(with_whole_function(code))
+    assert [row.text for row in rows if row.number is None and row.text != GAP] == [
+        "in _note_match",
+        "in _advance_commit_index",
+        "in _commit",
+        "in last_index",
+        "in append_entries, which ran earlier",
+    ]
+    assert not any("earlier" in row.values for row in rows)
+
+
+def test_the_values_of_an_earlier_round_say_so(tmp_path):
+    loop = "for step in (0, 1):\n            self.commit_index = index + step + extra\n            extra = index - 1"
+    code = (
+        watch(
+            edited(tmp_path, ("self.commit_index = index", f"extra = 0\n        {loop}")),
+            "TestAgree",
+            tmp_path,
+        )
+        .blamed()
+        .code
+    )
+    values = {row.text.strip(): row.values for row in listing(with_whole_function(code))}
+    assert values["self.commit_index = index + step + extra"] == "1 → 2"
+    assert values["extra = index - 1"] == "earlier: extra = 0"
+
+
 def test_the_lines_around_a_step_are_of_its_own_call(tmp_path):
     code = watched(tmp_path, "count += 1", "pass").blamed().code
     values = {line.text.strip(): line.values for line in code.in_full}
@@ -171,7 +202,7 @@ def test_a_caught_exception_on_the_way_to_a_wrong_value_is_named(tmp_path):
 
 def test_a_field_that_was_never_set_leads_to_the_constructor(tmp_path):
     failure = watched(tmp_path, "self.dead = False", "pass").blamed()
-    assert "in __init__" in on_screen(failure)
+    assert "in __init__, which ran earlier" in on_screen(failure)
     assert cause_of(failure)[0] == "seen"
 
 

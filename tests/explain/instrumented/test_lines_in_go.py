@@ -27,6 +27,9 @@ def test_a_wrong_write_is_named_with_its_values(tmp_path: Path) -> None:
     (line,) = (each for each in code.lines if (each.file, each.line) == (code.file, code.line))
     assert line.text.strip() == wrong
     assert "0 → 2" in line.values
+    # Another goroutine has built the request, before the reply that led to this write.
+    passes = {(each.function, each.when) for each in code.in_full}
+    assert passes == {("matches", ""), ("sendEntries", ""), ("replicate", "earlier")}
 
 
 @pytest.mark.nightly
@@ -146,6 +149,7 @@ def test_a_reply_whose_term_is_never_set_is_blamed_in_its_sender(tmp_path):
         ("if reply.Success {", "if reply.Term != rf.currentTerm {\n\t\treturn\n\t}\n\tif reply.Success {"),
     )
     assert (failure.explanation.cause, failure.code.function) == ("wrong_reply_term", "AppendEntries")
+    assert {line.when for line in failure.code.excerpt if line.function == "sendEntries"} == {"later on S2"}
 
 
 @pytest.mark.nightly

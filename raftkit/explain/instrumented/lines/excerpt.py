@@ -12,6 +12,7 @@ from typing import NamedTuple
 from raftkit.course.syntax_tree import Form
 from raftkit.explain.instrumented.lines.function_run import FunctionRun
 from raftkit.explain.instrumented.lines.function_text import FunctionText
+from raftkit.explain.instrumented.lines.marked_pass import MarkedPass
 from raftkit.explain.instrumented.lines.values import values_text
 from raftkit.field_rules.recording.execution import Execution, Statement
 from raftkit.field_rules.recording.program import Program
@@ -53,9 +54,12 @@ class _Function(NamedTuple):
 class Excerpt:
     """The lines around some leads. Each function is shown in one call: that of the step, or of its nearest lead."""
 
-    def __init__(self, program: Program, code: Code, leads: list[Lead], begun: set[int]) -> None:
+    def __init__(
+        self, program: Program, code: Code, leads: list[Lead], begun: set[int], marked_pass: MarkedPass
+    ) -> None:
         """The first lead is the step. ``begun`` are the sites that may have run without a record."""
         self._program, self._code, self._begun = program, code, begun
+        self._pass = marked_pass
         self._told = {(line.file, line.line): line for line in code.lines}
         self._functions: dict[_Key, _Function] = {}
         self._distances = {key: FARTHEST if line.function else NEXT_LINE for key, line in self._told.items()}
@@ -65,9 +69,10 @@ class Excerpt:
             self._spread(lead)
             site = lead.statement.site
             if lead.note or self._is_test_of_other_call(lead):
-                self._told[site.file, site.line] = program.line(
-                    site.file, site.line, site.function, lead.note
-                )
+                line = program.line(site.file, site.line, site.function, lead.note)
+                shown = lead.statement if lead.note else self._function_of(lead).run.anchor
+                when = marked_pass.when(lead.execution.life, shown)
+                self._told[site.file, site.line] = replace(line, when=when)
 
     def _is_test_of_other_call(self, lead: Lead) -> bool:
         """Whether a condition has not run in the call that is shown. Its outcome would contradict that call."""
@@ -178,14 +183,15 @@ class Excerpt:
             return told or self._program.line(file, number, "")
         run = function.run
         statement = run.statements.get(function.text.sites.get(number, -1))
-        values = ""
+        values, shown = "", run.anchor
         if statement and statement.site.line == number and run.has_values_of(statement):
-            values = values_text(run.execution.life, statement)
+            values, shown = values_text(run.execution.life, statement), statement
+        when = told.when if told else self._pass.when(run.execution.life, shown)
         line = told or self._program.line(file, number, run.anchor.site.function, values)
         if not told and line.values == line.text.strip():
             line = replace(line, values="")  # `count = 1` says its own value
         has_run = True if line.values else function.has_run(number)
-        return replace(line, has_run=has_run, blank_above=function.text.blank_above(number))
+        return replace(line, has_run=has_run, blank_above=function.text.blank_above(number), when=when)
 
 
 def _around(function: _Function, start: int, distance: float) -> Iterator[tuple[int, float]]:

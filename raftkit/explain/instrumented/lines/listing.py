@@ -8,11 +8,12 @@ from itertools import filterfalse
 from raftkit.explain.instrumented.lines.excerpt import LINES_OF_A_STATEMENT, Excerpt, Lead
 from raftkit.explain.instrumented.lines.flow import Flow, ValueUse, is_rpc
 from raftkit.explain.instrumented.lines.leads import Leads
+from raftkit.explain.instrumented.lines.marked_pass import MarkedPass
 from raftkit.explain.instrumented.lines.omitted import instead_of
 from raftkit.explain.instrumented.lines.taken import Trail, find_deciding_call, path_to_origin
 from raftkit.explain.instrumented.lines.values import values_text
 from raftkit.field_rules.breaches import Inputs
-from raftkit.field_rules.recording.execution import Execution, Statement
+from raftkit.field_rules.recording.execution import DEEPEST, Execution, Statement
 from raftkit.field_rules.recording.history import History
 from raftkit.field_rules.recording.life import Place, TraceMark, Write
 from raftkit.field_rules.recording.program import ends_thread, mentions
@@ -351,9 +352,15 @@ class Origin:
             caller=partner if self.step.flaw is Flaw.CRASH else None,
         )
         raised = {number for _, each in self._history.records_of(None, Caught) for number in each.stack}
-        excerpt = Excerpt(self.flow.program, code, [*self._leads(extra)], {*raised, *self.step.place.stack})
+        begun = {*raised, *self.step.place.stack}
+        excerpt = Excerpt(self.flow.program, code, [*self._leads(extra)], begun, self._pass)
         lines = excerpt.ranked_lines(partner)
         return replace(code, excerpt=lines, in_full=excerpt.whole_function(lines))
+
+    @cached_property
+    def _pass(self) -> MarkedPass:
+        callers = [use.statement for use in self.flow.callers(self.marked, DEEPEST)]
+        return MarkedPass(self._execution, callers, self.step.place)
 
     def _led_by(self) -> SourceLine | None:
         """Return the line to blame, if that is proved, and is not the marked one."""
@@ -383,7 +390,9 @@ class Origin:
         effects = [(other, use) for other in extra for use in (other._path[0], other.use)]
         shown: dict[tuple[str, int], tuple[tuple[int, int], SourceLine]] = {}
         for origin, use in (marked, blamed, *effects, *related):
-            new = {(line.file, line.line): (origin._order(use, extra), line) for line in origin._lines(use)}
+            when = self._pass.when(origin._execution.life, use.statement)
+            lines = [replace(line, when=when) if line.function else line for line in origin._lines(use)]
+            new = {(line.file, line.line): (origin._order(use, extra), line) for line in lines}
             if len(shown.keys() | new.keys()) <= MOST_LINES:
                 shown = new | shown  # a line keeps the values with which it was first shown
         return [*shown.values()]
