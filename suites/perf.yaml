@@ -15,22 +15,22 @@ shared:
 tests:
   TestLatencyPerf:
     title: one command at a time, and then none
-    servers: 5
+    servers: 3
     delays: false
     measures: [commit_latency, idle_rpcs]
     must_happen: [applied_everywhere]
     steps:
       - sleep: 1s
       # Without the random pause, each command would meet the heartbeats in the same phase.
-      - repeat: 10
+      - repeat: 8
         steps:
           - {use: command, with: {appliers: n}}
           - sleep: 0ms..100ms
-      - sleep: 2s..3s
+      - sleep: 1500ms..2500ms
 
   TestLoadPerf:
     title: ten clients, each with one command at a time
-    servers: 5
+    servers: 3
     delays: false
     measures: [loaded_latency, throughput, rpcs_per_command, bytes_per_command, saved_bytes_per_command]
     must_happen: [applied_everywhere]
@@ -39,7 +39,7 @@ tests:
       - sleep: 0ms..100ms
       - parallel: 10
         steps:
-          - repeat: 6
+          - repeat: 4
             steps: [{use: command, with: {appliers: 1}}]
 
   TestFailoverPerf:
@@ -52,10 +52,8 @@ tests:
     steps:
       - repeat: 3
         steps:
-          - repeat: 2
-            steps:
-              - {use: command, with: {appliers: n}}
-              - sleep: 0ms..100ms
+          - {use: command, with: {appliers: n}}
+          - sleep: 0ms..100ms
           - let: {leader: current_leader}
           - if: leader != none and now < 30s
             steps:
@@ -66,8 +64,8 @@ tests:
                 steps: [restart: leader]
 
   TestCatchUpPerf:
-    title: a follower is cut off for 12 commands and about a second
-    servers: 5
+    title: a follower is cut off for eight commands and about a second
+    servers: 3
     delays: false
     measures: [catch_up]
     must_happen: [applied_everywhere]
@@ -79,7 +77,7 @@ tests:
           - disconnect: leader + 1
           - parallel: 4
             steps:
-              - repeat: 3
+              - repeat: 2
                 steps: [{use: command, with: {appliers: 1}}]
           - sleep: 1s..1200ms
           - connect: disconnected
@@ -87,7 +85,7 @@ tests:
           - submit: {command: random, servers: all}
 
 other_sizes:
-  TestLatencyPerf: {servers: [3, 4, 6, 7, 8, 9]}
-  TestLoadPerf: {servers: [3, 4, 6, 7, 8, 9]}
+  TestLatencyPerf: {servers: [4, 5, 6, 7, 8, 9]}
+  TestLoadPerf: {servers: [4, 5, 6, 7, 8, 9]}
   TestFailoverPerf: {servers: [3, 4, 6, 7, 8, 9]}
-  TestCatchUpPerf: {servers: [3, 4, 6, 7, 8, 9]}
+  TestCatchUpPerf: {servers: [4, 5, 6, 7, 8, 9]}

@@ -42,7 +42,7 @@ def perf(
     ] = None,
     latency: LatencyOption = "",
     runs: Annotated[
-        str, typer.Option("--runs", "-n", metavar="N", help="How many seeds to use. Default: 12.")
+        str, typer.Option("--runs", "-n", metavar="N", help="How many seeds to use. Default: 10.")
     ] = "",
     seed: Annotated[str, typer.Option(metavar="N", help="The first seed. Default: random.")] = "",
     seeds: SeedsOption = "",

@@ -32,6 +32,7 @@ class PerfBatch(StressCommand):
 
     Attributes:
         label: The version as the user has named it.
+        servers: The size of the cluster in each workload that was measured.
     """
 
     progress: RunProgress
@@ -43,7 +44,7 @@ class PerfBatch(StressCommand):
         self._title = sanitize_line(spec.titles[0]) if label == spec.versions[0].named else self.label
         self.spec = spec
         self.measurements = Measurements()
-        self.servers: set[int] = set()
+        self.servers: dict[str, int] = {}
         self._reasons: dict[str, str] = {}  # by workload, why a run was vacuous or not applicable
         self._sampled: set[tuple[str, str]] = set()  # each workload with its metrics
         self._metrics = {
@@ -131,7 +132,7 @@ class PerfBatch(StressCommand):
             raise MachineFault(
                 f"the trace of {task.test.name} was not written completely, so it cannot be measured"
             )
-        self.servers.add(result.servers)
+        self.servers[task.test.name] = result.servers
         self._sampled.update((task.test.name, metric) for metric in run.by_metric)
         self.measurements.add(task.test.name, task.seed, run)
 

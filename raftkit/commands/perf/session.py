@@ -3,6 +3,7 @@
 Each version is a batch of its own, so a failure of either is stored, explained and reported as under ``stress``.
 """
 
+import os
 import shutil
 from dataclasses import replace
 from pathlib import Path
@@ -29,7 +30,7 @@ from raftkit.support.output_files import OutputFile, refuse_taken_names
 from raftkit.support.output_kinds import JSON_REPORT
 from raftkit.support.paths import relative_path
 
-USUAL_SEEDS = 12
+USUAL_SEEDS = 10
 PAGE_FILE = "perf.html"
 AGAINST_FOLDER = "against"
 """Within the results: the batch of the other version, and below that its code if it comes from git."""
@@ -103,6 +104,8 @@ def _measure(
 
 
 def _write_page(table: PerfTable, folder: Path) -> Path:
+    # matplotlib imports numpy, which would start a busy thread for each core.
+    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
     from raftkit.commands.perf.page import draw_page  # matplotlib is slow to import
 
     page = folder / PAGE_FILE

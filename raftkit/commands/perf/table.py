@@ -12,7 +12,7 @@ from raftkit.model.metrics import METRICS
 from raftkit.report.screen.last_screen import COLUMNS
 from raftkit.runs.batch.tally.counts import Line
 from raftkit.support.option_values import latency_text
-from raftkit.support.text import format_count, listed, pluralize
+from raftkit.support.text import format_count, pluralize
 
 HEADINGS = ["median", "p99", "max"]
 _STYLES = {BETTER: "green", WORSE: "red"}
@@ -70,9 +70,11 @@ class PerfTable:
                 if own.unfinished:
                     total = pluralize(own.count, METRICS[metric].timed)
                     yield f"{metric}: {format_count(own.unfinished)} of {total} never finished{where}"
-        if self.other and self.other.servers != self.tested.servers:
+        if self.other is None:
+            return
+        if any(self.other.servers.get(name, size) != size for name, size in self.tested.servers.items()):
             yield "the two versions have different numbers of servers"
-        if self.other and (self.tested.spec.seeds.size or 0) < FEWEST_SEEDS:
+        if (self.tested.spec.seeds.size or 0) < FEWEST_SEEDS:
             yield f"with fewer than {FEWEST_SEEDS} seeds, no row can say better or worse"
 
     def notes(self) -> Iterator[str]:
@@ -83,8 +85,9 @@ class PerfTable:
             if latency
             else "0.05 to 0.5 ms (--latency adds more)"
         )
-        sizes = sorted(self.tested.servers.union(*(batch.servers for batch in self.batches)))
-        yield f"{listed(map(str, sizes))} server{'' if sizes == [1] else 's'}; a message takes {one_way}"
+        sizes = sorted({size for batch in self.batches for size in batch.servers.values()})
+        servers = " or ".join(map(str, sizes)) + (" server" if sizes == [1] else " servers")
+        yield f"{servers}; a message takes {one_way}"
         if self.has_delays:
             yield "a workload lacks `delays: false`, so the times include raftkit's random delays"
         else:

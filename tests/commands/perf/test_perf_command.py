@@ -72,7 +72,7 @@ def test_a_change_is_compared_with_the_last_commit(tmp_path):
     assert (new["implementation"], old["implementation"]) == (name, f"HEAD:{name}")
     assert 20 <= medians(old)["commit_latency"] <= 23
     assert medians(new)["commit_latency"] > 45
-    assert medians(old)["idle_rpcs"] == pytest.approx(4 / 0.11, rel=0.03)
+    assert medians(old)["idle_rpcs"] == pytest.approx(2 / 0.11, rel=0.03)
     assert {metric: change["verdict"] for metric, change in report["comparison"].items()} == {
         "commit_latency": "worse",
         "idle_rpcs": None,
@@ -160,7 +160,7 @@ def test_each_kind_of_implementation_gets_all_metrics(tmp_path, impl):
 
 @pytest.mark.nightly
 def test_thread_switches_take_no_time_under_load(tmp_path):
-    """Each command has its own four threads here. At 10 µs for each switch, they would outweigh the network."""
+    """Each command has its own threads here. At 10 µs for each switch, they would outweigh the network."""
     report, _ = perf(tmp_path, f"TestLoadPerf --impl {ROOT / 'bench/ordinary_raft.py'} --seeds 1")
     assert report["results"][0]["metrics"]["loaded_latency"]["max"] < 1.01
 
@@ -168,7 +168,7 @@ def test_thread_switches_take_no_time_under_load(tmp_path):
 @pytest.mark.nightly
 def test_failover_falls_with_more_random_timeouts_as_in_the_paper(tmp_path):
     failovers = []
-    for longest, seeds in ((0.150, 1), (0.155, 12), (0.200, 12)):
+    for longest, seeds in ((0.150, 1), (0.155, 10), (0.200, 10)):
         source = edited(TIMEOUTS, f"ELECTION_TIMEOUT_SECONDS = (0.15, {longest})")
         # As it is, a candidate looks at its timeout only with each heartbeat, which would hide these 5 ms.
         source = edited(
