@@ -56,10 +56,10 @@ def test_it_sends_the_command_again_to_a_later_leader(lab):
 
     def steps():
         lab.lead(0)
-        later(lab, 100 * MS, replace_leader)
+        later(lab, 410 * MS, replace_leader)
         return submit(lab)
 
-    assert lab.run(steps) == 150
+    assert lab.run(steps) == 425
     assert acceptors(lab) == [0, 2]
 
 

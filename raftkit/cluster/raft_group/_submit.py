@@ -15,11 +15,13 @@ from raftkit.oracles.shared.applied_in_order import is_same
 from raftkit.simulator import TIMED_OUT, Task
 from raftkit.trace import Event, RpcAnswered, RpcSent
 
-LOOK_NS = 50 * MS
-"""How soon the client looks again although nothing has woken it. The time grows while it waits."""
+LOOK_NS = 25 * MS
+"""How often a client looks for a new leader although nothing has woken it; or after each 5% of its wait."""
+SLOW_LOOK_NS = 200 * MS
+"""The same while it only waits for followers."""
 REACTION_NS = 1 * MS
 """How long after a message a client without a leader asks again. A failover seems up to so much longer, or
-0.5% if that is more."""
+0.5% if that is more, provided that a new leader sends at once."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,7 +75,7 @@ class Submitter:
         task = kernel.current
         assert task is not None
         waited_ns = kernel.now_ns - began_ns
-        look_ns = max(LOOK_NS, waited_ns // 10)
+        look_ns = max(LOOK_NS, waited_ns // 20)
         self._seeking.append(task)
         kernel.park(self, max(0, min(look_ns, deadline_ns - kernel.now_ns)))
         self._seeking.remove(task)
@@ -89,17 +91,17 @@ class Submitter:
         kernel = self._group.cluster.kernel
         task = kernel.current
         assert task is not None
-        look_ns = LOOK_NS
+        began_ns = kernel.now_ns
         while not self._is_applied(accepted, command, servers):
             if kernel.now_ns >= deadline_ns:
                 return False
+            is_committed = self._is_applied(accepted, command, servers=1)
+            look_ns = max(SLOW_LOOK_NS if is_committed else LOOK_NS, (kernel.now_ns - began_ns) // 20)
             self._waiting[accepted.index].append(task)
             woken_by = kernel.park(self, min(look_ns, deadline_ns - kernel.now_ns))
             self._waiting[accepted.index].remove(task)
-            if woken_by is TIMED_OUT:
-                look_ns *= 2
-                if self._is_replaced(accepted):
-                    return self._is_applied(accepted, command, servers)
+            if woken_by is TIMED_OUT and self._is_replaced(accepted):
+                return self._is_applied(accepted, command, servers)
         return True
 
     def _is_applied(self, accepted: _Accepted, command: Any, servers: int) -> bool:

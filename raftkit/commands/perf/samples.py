@@ -37,11 +37,11 @@ SHORTEST_IDLE_NS = SECOND
 
 @dataclass(slots=True, kw_only=True)
 class TimedCommand:
-    """A command that a server has accepted.
+    """One command of a client.
 
     Attributes:
         sent_ns: When its client first called ``start``, even if that server refused.
-        asked_ns: The first call that was accepted.
+        asked_ns: The first call that was accepted, if there is one.
         applied_ns: When a server that had accepted it applied it; infinite for never.
         term: The term of the latest server that has accepted it.
     """
@@ -100,12 +100,12 @@ def read_samples(events: Iterable[Event], metrics: Collection[str]) -> RunSample
 def _samples(
     commands: "_Commands", traffic: "_Traffic", outages: "_Outages", end_ns: int, metrics: Collection[str]
 ) -> RunSamples:
-    accepted = commands.accepted()
-    alone, loaded = _split_by_overlap(accepted)
+    timed = sorted([*commands.accepted(), *commands.never_accepted()], key=lambda command: command.asked_ns)
+    alone, loaded = _split_by_overlap(timed)
     by_metric = {
-        "commit_latency": _latencies(alone) + [inf] * commands.count_never_accepted(),
+        "commit_latency": _latencies(alone),
         "loaded_latency": _latencies(loaded),
-        "failover": _failovers(outages.leader_crashes, accepted, commands.last_asked_ns),
+        "failover": _failovers(outages.leader_crashes, commands),
         "catch_up": outages.catch_ups(),
         "idle_rpcs": traffic.idle_rate(),
     }
@@ -116,17 +116,19 @@ def _samples(
         by_metric |= {"commit_latency": latencies, "loaded_latency": latencies}
 
     # Batching shows only under load, so a command that merely waits for the first election must not dilute it.
-    counted = loaded or alone
-    finished = sum(command.applied_ns < inf for command in counted)
-    if finished:
+    counted = timed[timed.index(loaded[0]) :] if loaded else timed
+    if counted:
+        finished = sum(command.applied_ns < inf for command in counted)
         began_ns = counted[0].asked_ns
         ended_ns = min(end_ns, max(command.applied_ns for command in counted))
         for metric, total in traffic.totals(began_ns, ended_ns).items():
-            by_metric[metric] = [total / finished]
-        if loaded and ended_ns > began_ns:  # a single server in Go takes no time at all
+            by_metric[metric] = [total / finished if finished else inf]
+        if not finished:
+            by_metric["throughput"] = [0]
+        elif loaded and ended_ns > began_ns:  # a single server in Go takes no time at all
             by_metric["throughput"] = [finished * SECOND / (ended_ns - began_ns)]
     by_metric = {metric: samples for metric, samples in by_metric.items() if samples and metric in metrics}
-    return RunSamples(by_metric=by_metric, commands=accepted, outages=outages.all, end_ns=end_ns)
+    return RunSamples(by_metric=by_metric, commands=timed, outages=outages.all, end_ns=end_ns)
 
 
 def _latencies(commands: list[TimedCommand]) -> list[float]:
@@ -149,15 +151,15 @@ def _split_by_overlap(commands: list[TimedCommand]) -> tuple[list[TimedCommand],
     return alone, loaded
 
 
-def _failovers(crashes: list[int], accepted: list[TimedCommand], last_asked_ns: int) -> list[float]:
-    """Only a command from after the crash ends a failover: followers may still apply older ones without a leader."""
-    finished = [command for command in accepted if command.applied_ns < inf]
+def _failovers(crashes: list[int], commands: "_Commands") -> list[float]:
+    """Only a call from after the crash ends a failover: followers may still apply older ones without a leader."""
+    finished = commands.finished_calls()
     samples = []
     for crash_ns in crashes:
-        if last_asked_ns < crash_ns:
+        if commands.last_asked_ns < crash_ns:
             break  # the workload has no further command, so nothing could end it
-        place = bisect_left(finished, crash_ns, key=lambda command: command.asked_ns)
-        applied_ns = finished[place].applied_ns if place < len(finished) else inf
+        place = bisect_left(finished, (crash_ns, 0))
+        _, applied_ns = finished[place] if place < len(finished) else (None, inf)
         samples.append((applied_ns - crash_ns) / MS)
     return samples
 
@@ -207,10 +209,20 @@ class _Commands:
             alike.append(commands[-1])
         return commands
 
-    def count_never_accepted(self) -> int:
-        """Count the commands for which a client has found no leader. One refusal alone is no search for a leader."""
+    def never_accepted(self) -> list[TimedCommand]:
+        """Return the commands for which a client has found no leader. One refusal alone is no search for a leader."""
         accepted = {repr(started.command) for started in self._accepted}
-        return sum(count > 1 and command not in accepted for command, count in self._refusals.items())
+        commands = []
+        for text, refusals in self._refusals.items():
+            if refusals > 1 and text not in accepted:
+                sent_ns = self._first_asked_ns[text]
+                commands.append(TimedCommand(sent_ns=sent_ns, asked_ns=sent_ns, applied_ns=inf, term=-1))
+        return commands
+
+    def finished_calls(self) -> list[tuple[int, float]]:
+        """Return when each call began and when its server applied it, in order. A command may have several calls."""
+        calls = sorted((_asked_ns(started), self._applied_ns(started)) for started in self._accepted)
+        return [(asked_ns, applied_ns) for asked_ns, applied_ns in calls if applied_ns < inf]
 
     def _applied_ns(self, started: Started) -> float:
         for at_ns, command in self._applies.get((started.server, started.index), ()):

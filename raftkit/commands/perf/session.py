@@ -99,6 +99,7 @@ def _measure(
         raise
     if other is None or not tested.has_figures:
         return [tested]
+    other.is_for_last_failed = False
     run_batch(other, replace(options, output=other_folder, json=None))
     return [tested, other]
 

@@ -67,7 +67,7 @@ class PerfTable:
         for batch, figures in zip(self.batches, self.figures, strict=True):
             where = f" with {batch.label}" if self.other else ""
             for metric, own in figures.items():
-                if own.unfinished:
+                if own.unfinished and METRICS[metric].timed:
                     total = pluralize(own.count, METRICS[metric].timed)
                     yield f"{metric}: {format_count(own.unfinished)} of {total} never finished{where}"
         if self.other is None:
@@ -81,13 +81,11 @@ class PerfTable:
         """Yield how the figures were measured."""
         latency = self.tested.spec.mode.latency
         one_way = (
-            f"{latency_text(latency)} plus 0.05 to 0.5 ms"
-            if latency
-            else "0.05 to 0.5 ms (--latency adds more)"
+            f"{latency_text(latency)} plus 0.05 to 0.5 ms" if latency else "0.05 to 0.5 ms (see --latency)"
         )
         sizes = sorted({size for batch in self.batches for size in batch.servers.values()})
         servers = " or ".join(map(str, sizes)) + (" server" if sizes == [1] else " servers")
-        yield f"{servers}; a message takes {one_way}"
+        yield f"{servers}; without faults, a message takes {one_way}"
         if self.has_delays:
             yield "a workload lacks `delays: false`, so the times include raftkit's random delays"
         else:

@@ -112,6 +112,7 @@ def test_a_failure_of_the_other_version_is_reported_as_its_own(tmp_path):
     assert (report["comparison"], report["results"][1]["metrics"]) == ({}, {})
     assert str(mutant) in screen.splitlines()[-1]
     assert run_raftkit("why", cwd=tmp_path).returncode == 0
+    assert "commits_alone" not in run_raftkit("test", "--last-failed", cwd=tmp_path).stdout
 
 
 @pytest.mark.nightly

@@ -126,6 +126,21 @@ def test_a_stall_lowers_the_throughput():
     assert samples(start(0, 1), start(0, 2), apply(10, 1), end_ms=500)["throughput"] == [2]
 
 
+@pytest.mark.parametrize("load", [[start(9, 2), start(9, 3)], [refusal(9, text) for text in "aabb"]])
+def test_a_load_of_which_nothing_finishes_is_not_dropped(load):
+    found = samples(start(0, 1), apply(5, 1), *load)
+    assert (found["throughput"], found["rpcs_per_command"], found["loaded_latency"]) == (
+        [0],
+        [inf],
+        [inf, inf],
+    )
+
+
+def test_a_command_that_is_sent_again_ends_a_failover():
+    resent = start(400, 2, 1, command="c1", term=2), apply(420, 2, 1, command="c1")
+    assert samples(start(90, 1), *crash(100, 0), *resent)["failover"] == [320]
+
+
 def test_traffic_counts_requests_replies_and_both_kinds_of_saving():
     found = samples(
         rpc(1),
