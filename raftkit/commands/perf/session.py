@@ -99,6 +99,8 @@ def _measure(
         raise
     if other is None or not tested.has_figures:
         return [tested]
+    if tested.progress.was_interrupted:  # just after its last run, so that batch has ended as usual
+        raise KeyboardInterrupt
     other.is_for_last_failed = False
     run_batch(other, replace(options, output=other_folder, json=None))
     return [tested, other]
