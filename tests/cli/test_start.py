@@ -50,6 +50,7 @@ def imports(*arguments: str, cwd: Path) -> list[str]:
 @pytest.mark.nightly
 def test_one_test_imports_nothing_of_other_commands(tmp_path):
     unused = {"rich.console", "jinja2", "xdist", "watchfiles", "distributed", "chardet", "python_calamine"}
+    unused |= {"matplotlib", "numpy"}
     unused |= {
         f"raftkit.{name}"
         for name in (

@@ -102,6 +102,7 @@ def test_the_wheel_names_its_dependencies(installed):
         "python-dotenv",
         "chardet",
         "python-calamine",
+        "matplotlib",
     ):
         assert f"Requires-Dist: {name}" in text
     entry_points = (metadata / "entry_points.txt").read_text()
