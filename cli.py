@@ -9,7 +9,7 @@ OLDEST_PYTHON = (3, 11)
 NEEDED = (
     *("typer", "rich", "pytest", "xdist", "yaml", "structlog"),
     *("msgspec", "greenlet", "jinja2", "watchfiles", "packaging", "dotenv"),
-    *("chardet", "python_calamine"),
+    *("chardet", "python_calamine", "matplotlib"),
 )
 """The modules of the dependencies. Commands import them late, some only in a child process."""
 USAGE_ERROR = 4

@@ -22,8 +22,8 @@ import sysconfig
 from pathlib import Path
 
 SUBCOMMAND = (
-    "(?:new|test|gotest|docs|doctor|why|logs|timeline|debug|replay|shrink|stress|chaos|explore|grade|zoo|bisect|diff"
-    "|export|linearizable|suites|runs(?=`|$| list| show| prune))"  # "raftkit runs the test again" is a sentence
+    "(?:new|test|gotest|docs|doctor|why|logs|timeline|debug|replay|shrink|stress|chaos|explore|perf|grade|zoo|bisect"
+    "|diff|export|linearizable|suites|runs(?=`|$| list| show| prune))"  # "raftkit runs the test again" is a sentence
 )
 _COMMAND = re.compile(
     rf"(?:^|(?<=[`(])|(?<=[ :|] ))(?:raftkit(?= {SUBCOMMAND}(?![\w:]))|dask(?= worker| scheduler)|pip install(?= ))"

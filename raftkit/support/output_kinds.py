@@ -77,7 +77,7 @@ TIMELINE = GeneratedKind(
 )
 EXPORT = GeneratedKind(
     "a trace that raftkit has exported",
-    rb'\{"displayTimeUnit":"ms","traceEvents":\[\n\{"ph":"M","pid":1,"name":"process_name",'  # Perfetto
+    rb'\{"displayTimeUnit":"ms","traceEvents":\[\n\{"ph":"M","pid":\d+,"name":"process_name",'  # Perfetto
     rb"|\(\?<event>[^\n]*\n\n(\d+\.\d+s  |\Z)",  # ShiViz
 )
 TRACE = GeneratedKind("a trace from raftkit", rb'\{"event":"\w+","at_ns":')

@@ -224,7 +224,7 @@ advice: hold self.lock at both places; `raftkit docs race` lists other fixes, an
 write, t=0.001s, thread 'start()', holding self.lock
     {file}:23 in Raft.start
         self.term += 1
-read, t=0.200072s, thread 'reader', holding no lock
+read, t=0.200062s, thread 'reader', holding no lock
     {file}:20 in Raft.work
         return self.term"""
 

@@ -28,6 +28,14 @@ def test_golden(path: Path, raftkit, monkeypatch: pytest.MonkeyPatch) -> None:
         assert shown == expected
 
 
+@pytest.mark.parametrize("viewer", ["--chrome-trace", "--shiviz"])
+def test_an_export_replaces_the_last_one(viewer, raftkit, tmp_path) -> None:
+    for _ in range(2):
+        assert (
+            raftkit("export", viewer, str(DATA / "two_leaders.jsonl"), "-o", str(tmp_path / "out")).code == 0
+        )
+
+
 def test_there_are_goldens() -> None:
     """The test above tests something."""
     assert len(GOLDEN) >= 8
