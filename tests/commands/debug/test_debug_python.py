@@ -108,6 +108,7 @@ class Raft(Design):
     assert times == sorted(times)
 
 
+@pytest.mark.nightly
 def test_a_failure_that_shows_only_after_the_test_is_repeated(tmp_path):
     wrong = WRONG.with_name("does_not_save_its_vote.py")
     done = run_raftkit("test", "TestPersist22C", "--impl", wrong, "--seed", "1", cwd=tmp_path)

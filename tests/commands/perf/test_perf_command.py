@@ -87,7 +87,7 @@ def test_a_change_is_compared_with_the_last_commit(tmp_path):
     assert not list(Path(report["page"]).parent.rglob("trace.jsonl"))
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_raft_that_breaks_a_rule_gets_no_figures(tmp_path):
     mutant = ROOT / "impls/mutants/commits_alone.py"
     report, screen = perf(

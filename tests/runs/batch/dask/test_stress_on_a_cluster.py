@@ -158,6 +158,7 @@ def test_when_the_client_ends_nothing_runs_on(cluster: LocalDaskCluster, folder:
         assert "raftkit stress --resume out" in stdout
 
 
+@pytest.mark.nightly
 def test_bisect_takes_both_versions_there(cluster: LocalDaskCluster, folder: Path):
     (folder / "old.py").write_text(UNSOUND.replace("< 0.3", "< 0.9"))
     (folder / "new.py").write_text(UNSOUND.replace("< 0.3", "< 0"))
