@@ -21,7 +21,7 @@ from raftkit.runs.batch.plan.options import BatchOptions
 from raftkit.runs.batch.plan.seeds import Seeds
 from raftkit.runs.batch.plan.spec import BatchSpec
 from raftkit.runs.batch.plan.subjects import load_implementation, name_tests
-from raftkit.runs.batch.record.batch_folder import refuse_used_folder, run_folder
+from raftkit.runs.batch.record.batch_folder import UnwritableFolder, refuse_used_folder, run_folder
 from raftkit.runs.batch.session import run_batch
 from raftkit.runs.shown_build import make_first_build
 from raftkit.suite import Test, find_tests, suites_dir
@@ -45,8 +45,11 @@ def run_perf(against: str | None, options: BatchOptions) -> int:
     workloads = find_tests(options.names or ["perf"], suites_dir=suites_dir())
     seeds = options.new_seeds(USUAL_SEEDS)
     folder = run_folder(options.output, seeds)
-    refuse_used_folder(folder)
-    refuse_taken_names(folder, [PAGE_FILE, AGAINST_FOLDER])
+    try:
+        refuse_used_folder(folder)
+        refuse_taken_names(folder, [PAGE_FILE, AGAINST_FOLDER])
+    except OSError as error:
+        raise UnwritableFolder(folder, error) from None
 
     batches = _measure(against, workloads, seeds, folder, options)
     # The verdicts are those of the batches. A slower Raft is no failure.

@@ -44,7 +44,8 @@ def folder(tmp_path: Path) -> Path:
 @pytest.mark.nightly
 def test_the_readme_quotes_what_its_commands_print(folder):
     examples = COMMAND.findall("".join(blocks(README, "console")))
-    assert [command.split()[1] for command, _ in examples] == ["new", "test", "test", "logs"]
+    assert [command.split()[1] for command, _ in examples] == ["new", "test", "perf", "test", "logs"]
+    del examples[2]  # it needs a repository, so tests/commands/perf runs it
     for command, quote in examples:
         printed = run(folder, command, int("FAIL " in quote))
         assert is_quoted_from(quote, printed), printed

@@ -253,6 +253,7 @@ def test_with_resume_each_option_that_would_change_the_runs_is_refused(batch):
         "--service": "plain",
         "--parts": "reads",
         "--profile": "library",
+        "--latency": "5ms",
     }
     values |= {
         "--nemesis": "crash",
