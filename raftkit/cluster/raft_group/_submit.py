@@ -16,12 +16,15 @@ from raftkit.simulator import TIMED_OUT, Task
 from raftkit.trace import Event, RpcAnswered, RpcSent
 
 LOOK_NS = 25 * MS
-"""How often a client looks for a new leader although nothing has woken it; or after each 5% of its wait."""
+"""How often a client looks for a new leader although nothing has woken it."""
 SLOW_LOOK_NS = 200 * MS
 """The same while it only waits for followers."""
 REACTION_NS = 1 * MS
-"""How long after a message a client without a leader asks again. A failover seems up to so much longer, or
-0.5% if that is more, provided that a new leader sends at once."""
+"""How long after a message a client without a leader asks again. A failover seems up to so much longer,
+provided that a new leader sends at once."""
+LOOKS_IN_A_WAIT = 20
+REACTIONS_IN_A_WAIT = 200
+"""In a long wait, these pauses grow to such a part of it. So a Raft that never commits costs few calls."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,12 +78,11 @@ class Submitter:
         task = kernel.current
         assert task is not None
         waited_ns = kernel.now_ns - began_ns
-        look_ns = max(LOOK_NS, waited_ns // 20)
+        look_ns = max(LOOK_NS, waited_ns // LOOKS_IN_A_WAIT)
         self._seeking.append(task)
         kernel.park(self, max(0, min(look_ns, deadline_ns - kernel.now_ns)))
         self._seeking.remove(task)
-        # A Raft that never accepts a command must not be asked after each of its heartbeats.
-        kernel.sleep(max(REACTION_NS, waited_ns // 200))
+        kernel.sleep(max(REACTION_NS, waited_ns // REACTIONS_IN_A_WAIT))
 
     def _on_message(self, event: Event) -> None:
         for task in self._seeking:
@@ -96,7 +98,8 @@ class Submitter:
             if kernel.now_ns >= deadline_ns:
                 return False
             is_committed = self._is_applied(accepted, command, servers=1)
-            look_ns = max(SLOW_LOOK_NS if is_committed else LOOK_NS, (kernel.now_ns - began_ns) // 20)
+            shortest_ns = SLOW_LOOK_NS if is_committed else LOOK_NS
+            look_ns = max(shortest_ns, (kernel.now_ns - began_ns) // LOOKS_IN_A_WAIT)
             self._waiting[accepted.index].append(task)
             woken_by = kernel.park(self, min(look_ns, deadline_ns - kernel.now_ns))
             self._waiting[accepted.index].remove(task)

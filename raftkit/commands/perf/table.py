@@ -95,7 +95,8 @@ class PerfTable:
         """Yield the table for a terminal."""
         rows = [self.headings, *self.rows()]
         widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-        if sum(widths) + 2 * (len(widths) - 1) <= COLUMNS:
+        has_room_for_wide_gaps = sum(widths) + 2 * (len(widths) - 1) <= COLUMNS
+        if has_room_for_wide_gaps:
             widths[1:] = [width + 1 for width in widths[1:]]
         yield "", ""
         if self.other:
