@@ -130,6 +130,8 @@ def test_each_state_names_the_results_and_only_the_last_is_final(
     """A tab may see any of them last."""
     states: list[PageProgress] = []
     monkeypatch.setattr(LivePage, "show", lambda _, state: states.append(state))
+    # Otherwise a fast machine finishes the run before the first state is due.
+    monkeypatch.setattr("raftkit.runs.batch.loop.SHOW_SECONDS", 0)
     monkeypatch.chdir(tmp_path)
     run(
         [
