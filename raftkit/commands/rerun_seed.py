@@ -78,7 +78,7 @@ def _plan(stored: SavedRun, impl: str | None) -> tuple[ReplayPlan, Package | Non
 def _make_session_folder(seed: int) -> Path:
     """The new session does not become ``last``: the user may go on with the other failures of the stored one."""
     runs = runs_folders()[0]
-    folder = runs / new_run_folder(seed).name
+    folder = new_run_folder(seed, runs)
     try:
         folder.mkdir(parents=True)
     except OSError:  # another user's folder, or a full disk

@@ -11,7 +11,7 @@ import pytest
 from raftkit.pytest_plugin.failed_seeds import FailedSeeds, all_seeds, load_failed_seeds
 from raftkit.pytest_plugin.option_values import given_seeds
 from raftkit.support.option_values import draw_seed
-from raftkit.support.paths import new_run_folder
+from raftkit.support.paths import RUNS, new_run_folder
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -48,7 +48,7 @@ def make_choices(config: pytest.Config) -> SharedChoices:
     if not seeds:
         seeds = [draw_seed()]
 
-    folder = config.invocation_params.dir / new_run_folder(seeds[0])
+    folder = new_run_folder(seeds[0], config.invocation_params.dir / RUNS)
     return SharedChoices(
         seeds=seeds, runs_pinned_seeds=runs_pinned_seeds, failed_seeds=failed_seeds, folder=str(folder)
     )

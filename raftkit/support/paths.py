@@ -29,9 +29,16 @@ OUTPUT_FILE = "output.txt"
 """What a Go package's own test has printed."""
 
 
-def new_run_folder(seed: int) -> Path:
-    """Return the folder for a run that begins now with this seed."""
-    return RUNS / f"{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}-{seed}-{os.getpid()}"
+def new_run_folder(seed: int, runs: Path = RUNS) -> Path:
+    """Return a folder that does not exist yet, for a session that begins now with this seed."""
+    while True:
+        stamp = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+        folder = runs / f"{stamp}-{seed}-{os.getpid()}"
+        if not os.path.lexists(folder):
+            return folder
+        # This process has begun another session in this second, as `perf --against` does. A later time in the name
+        # would spare the wait, but the next session could then look older than this one.
+        time.sleep(0.05)
 
 
 def states_file(trace_file: str | Path) -> Path:

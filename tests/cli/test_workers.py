@@ -50,7 +50,7 @@ def write_program(folder, code):
     (folder / "program").chmod(0o755)
 
 
-@pytest.mark.slow
+@pytest.mark.sweep(by=[lambda: "any command"])
 @pytest.mark.parametrize(("command", "option"), [(TEST, "-j"), (STRESS, "-j"), (["pytest", "mine.yaml"], "-n")], ids=["test", "stress", "pytest"])  # fmt: skip
 def test_a_program_has_the_same_environment_with_any_number_of_jobs(folder, command, option):
     write_program(folder, "with open(f'{os.getpid()}.env', 'w') as file: json.dump(dict(os.environ), file)")

@@ -98,9 +98,13 @@ def _measure(
         other = plan(against, version(against, other_folder / "code", workloads, scope)) if against else None
         run_batch(tested, replace(options, output=folder, json=None))
     except BaseException:
-        shutil.rmtree(other_folder, ignore_errors=True)  # the next attempt would take it for the user's
+        if against:
+            shutil.rmtree(other_folder, ignore_errors=True)  # the next attempt would take it for the user's
         raise
-    if other is None or not tested.has_figures:
+    if other is None:
+        return [tested]
+    if not tested.has_figures:
+        shutil.rmtree(other_folder, ignore_errors=True)  # it has only code that has never run
         return [tested]
     if tested.progress.was_interrupted:  # just after its last run, so that batch has ended as usual
         raise KeyboardInterrupt

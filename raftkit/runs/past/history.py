@@ -212,7 +212,8 @@ class SavedRun:
     def cases(self) -> list[str]:
         """The folders of its tests: of those that left something, in suite order where that is known."""
         known = [test.name for test in self.report.tests] if self.report else []
-        there = _folders(self.path)
+        # `perf --against` keeps the session of the other version in a folder of this one.
+        there = [name for name in _folders(self.path) if not os.path.exists(self.path / name / STRESS_FILE)]
         places = {name: place for place, name in enumerate(known)}
         return sorted(there, key=lambda name: (places.get(name, len(known)), name))
 

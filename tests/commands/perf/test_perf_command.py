@@ -104,7 +104,7 @@ def test_a_raft_that_breaks_a_rule_gets_no_figures(tmp_path):
     assert (tmp_path / ".raftkit/runs/last/TestLoadPerf-1/trace.jsonl").read_bytes() == first_trace
 
 
-@pytest.mark.nightly
+@pytest.mark.slow
 def test_a_failure_of_the_other_version_is_reported_as_its_own(tmp_path):
     mutant = ROOT / "impls/mutants/commits_alone.py"
     report, screen = perf(tmp_path, f"TestLoadPerf --impl reference --against {mutant} --seeds 1", 1)
