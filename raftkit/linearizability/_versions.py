@@ -17,6 +17,8 @@ from raftkit.linearizability._history import Kind, Operation, Outcome, Versioned
 
 OK, NO_KEY, WRONG_VERSION, MAYBE = "OK", "ErrNoKey", "ErrVersion", "ErrMaybe"
 """The answers. A Put with ``MAYBE`` has the outcome ``INFO``."""
+_IMPOSSIBLE = -1
+"""The ``at_most`` of an answer that no version gives."""
 
 
 class _Bounds(NamedTuple):
@@ -69,24 +71,37 @@ def _bounds(operations: Sequence[Operation]) -> Iterator[_Bounds]:
             else:
                 yield _Bounds(operation, inf, 1)
         else:
-            yield _Bounds(operation, -1, 0)  # no version gives this answer
+            yield _Bounds(operation, _IMPOSSIBLE, 0)
 
 
 def _wrong_writers(operations: Sequence[Operation], bounds: Sequence[_Bounds]) -> Iterator[list[Operation]]:
-    """Yield operations that disagree on which Put has made a version."""
-    puts = {each.action.value: each for each in operations if each.action.kind is Kind.PUT}
-    claims: dict[int, tuple[Operation, Operation]] = {}  # by version: its Put, and the operation that says so
-    for operation, at_most, version, _ in bounds:
-        if at_most < 0:
+    """Yield sets of operations that break the rule that exactly one Put has made each version.
+
+    Each ``OK`` names the writer of a version: a Put names itself, and a Get names the Put whose value it has read.
+    """
+    put_of_value = {put.action.value: put for put in operations if put.action.kind is Kind.PUT}
+    # By version: the first Put that was named as its writer, and the operation that named it.
+    writers: dict[int, tuple[Operation, Operation]] = {}
+    for bound in bounds:
+        operation = bound.operation
+        if bound.at_most == _IMPOSSIBLE:
             yield [operation]
-        elif _answer(operation).error == OK:
-            put = operation if operation.action.kind is Kind.PUT else puts.get(_answer(operation).value)
-            if put is None:
-                yield [operation]
-            elif not _may_write(put, version) or _returned_ns(operation) < put.called_ns:
-                yield [put, operation]
-            elif claims.setdefault(version, (put, operation))[0] is not put:
-                yield [*claims[version], put, operation]
+            continue
+        if _answer(operation).error != OK:
+            continue  # a refusal names no writer
+
+        version = bound.at_least
+        put = operation if operation.action.kind is Kind.PUT else put_of_value.get(_answer(operation).value)
+        if put is None:
+            yield [operation]  # it has read a value that nobody wrote
+        elif not _may_write(put, version):
+            yield [put, operation]  # that Put was refused, or was for another version
+        elif _returned_ns(operation) < put.called_ns:
+            yield [put, operation]  # the value was read before its Put began
+        else:
+            first_put, first_naming = writers.setdefault(version, (put, operation))
+            if first_put is not put:
+                yield [first_put, first_naming, put, operation]
 
 
 def _wrong_times(operations: Sequence[Operation], bounds: Sequence[_Bounds]) -> Iterator[list[Operation]]:

@@ -1,4 +1,10 @@
-"""From what the journal knows of a submission to its grade."""
+"""Computes a submission's grade from the runs in the journal.
+
+Invariants: this module makes no run, and reads nothing about other submissions. So the same journal, rubric and
+decisions always give the same grade. A test's points are None, and never 0, if its runs do not settle them: because
+runs are missing, or too many say nothing about the submission. A sum that contains None is None. Points are exact
+fractions up to the sum of a part, which is rounded to hundredths.
+"""
 
 import shlex
 from collections.abc import Collection, Iterator, Sequence
@@ -50,10 +56,6 @@ from raftkit.runs.options import gotest_options, run_options
 from raftkit.suite import suites_dir
 from raftkit.support.option_values import duration_text
 
-# -- From runs to points
-# Points are exact until the end, and then rounded to hundredths.
-
-
 ENOUGH = Fraction(1, 2)
 """This share of a test's runs must pass or fail; with fewer, the test is inconclusive."""
 
@@ -68,11 +70,13 @@ def test_points(test: GradedTest, runs: Sequence[RunGrade]) -> Fraction | None:
     vacuous = sum(run.is_vacuous for run in judged)
     if len(runs) < len(test.seeds) or len(judged) - vacuous < ENOUGH * len(test.seeds):
         return None
-    passed, disputed = sum(run.has_passed for run in judged), sum(run.is_disputed for run in runs)
+    passed = sum(run.has_passed for run in judged)
+    disputed = sum(run.is_disputed for run in runs)
+    # A guess must not decide a grade. So the points count only if three readings of the unclear runs agree.
     shares = {
         test.points_for.share(passed, len(judged)),
-        test.points_for.share(passed, len(judged) + disputed),
-        test.points_for.share(passed + vacuous, len(judged)),
+        test.points_for.share(passed, len(judged) + disputed),  # the disputed runs have failed
+        test.points_for.share(passed + vacuous, len(judged)),  # the vacuous runs have passed
     }
     return test.points * shares.pop() if len(shares) == 1 else None
 
@@ -130,19 +134,30 @@ class Grader:
         self._folder = folder
 
     def students(self, prepared: UnpackedSubmission) -> tuple[StudentGrade, ...]:
-        """Return the grade of each author of a submission, as far as it is known."""
-        grades = self.by_apart(prepared)
-        return tuple(
-            msgspec.structs.replace(
-                grades.get(self._decisions.of(person.key).apart, grades[None]), **identity_of(person)
-            )
-            for person in prepared.submission.people
-        )
+        """Return the grade of each author of a submission, as far as it is known.
+
+        The authors share the runs, but the staff may decide for each of them whether the servers must run apart.
+        """
+        grade_by_decision = self.by_apart(prepared)
+        undecided_grade = grade_by_decision[None]
+        grades = []
+        for person in prepared.submission.people:
+            must_run_apart = self._decisions.of(person.key).apart
+            grade = grade_by_decision.get(must_run_apart, undecided_grade)
+            grades.append(msgspec.structs.replace(grade, **identity_of(person)))
+        return tuple(grades)
 
     def by_apart(self, prepared: UnpackedSubmission) -> dict[bool | None, StudentGrade]:
-        """Return a submission's grade under None, and under each value of ``apart`` if that decision changes it."""
-        grade, comparison = self._student(prepared), self.comparison(prepared)
-        return self._by_decision(prepared, grade, comparison) if comparison.differs else {None: grade}
+        """Return a submission's grade for each value of ``apart`` in the staff's decisions; None means undecided.
+
+        Some submissions fail only if each server has its own process, as when servers share a global variable. Only
+        they have a grade under True (those failures count) and under False (the runs in one process count).
+        """
+        grade = self._student(prepared)
+        comparison = self.comparison(prepared)
+        if not comparison.differs:
+            return {None: grade}
+        return self._by_decision(prepared, grade, comparison)
 
     def comparison(self, prepared: UnpackedSubmission) -> ApartComparison:
         """Say whether a submission fails only with a process for each server, or which runs can tell."""
@@ -184,9 +199,11 @@ class Grader:
             is_systematic=comparison.is_systematic,
             variables=self._shared_variables(prepared),
         )
-        undecided = (
-            self._student(prepared, withheld={test.name for test in tests}) if found.is_systematic else apart
-        )
+        undecided = apart
+        if (
+            found.is_systematic
+        ):  # chance is no likely reason, so these tests have no points until the staff decides
+            undecided = self._student(prepared, withheld={test.name for test in tests})
         grades = {None: undecided, True: apart, False: together}
         return {value: msgspec.structs.replace(grade, apart_only=found) for value, grade in grades.items()}
 
@@ -212,17 +229,26 @@ class Grader:
             ]
         find = partial(self._find, prepared, together=together)
         overruns = [] if refused else list(find_overruns(self._rubric, find))
+        # The staff is told of every overrun, but it costs points only if the rubric has a total limit.
         enforced = [] if self._rubric.total_ns is None else overruns
-        every = [tuple(self._runs(prepared, *each, enforced)) for each in zip(tests, counted, strict=True)]
-        if not any(each.missing for each in counted):
-            every = with_unwritten(list(zip(tests, every, strict=True)))
-        points = [
-            Fraction(0) if each.is_lost else test_points(test, runs)
-            for test, each, runs in zip(tests, counted, every, strict=True)
+        runs_by_test = [
+            tuple(self._runs(prepared, test, known, enforced))
+            for test, known in zip(tests, counted, strict=True)
         ]
-        points = [
-            None if test.test.name in withheld else own for test, own in zip(tests, points, strict=True)
-        ]
+        if not any(
+            known.missing for known in counted
+        ):  # a run that is still missing could show the part to be written
+            runs_by_test = with_unwritten(list(zip(tests, runs_by_test, strict=True)))
+        points: list[Fraction | None] = []
+        for test, known, runs in zip(tests, counted, runs_by_test, strict=True):
+            if test.test.name in withheld:
+                points.append(None)
+            elif known.is_lost:
+                points.append(
+                    Fraction(0)
+                )  # its other runs were never made, and could not have earned anything
+            else:
+                points.append(test_points(test, runs))
         parts = part_grades(self._rubric, points)
         look = self._journal.find(prepared.submission.key, prepared.digest)
         found = look.found if look and look.refused and not prepared.refused else prepared.found
@@ -233,7 +259,7 @@ class Grader:
             points=sum_points([part.points for part in parts]),
             max_points=round_points(self._rubric.max_points),
             parts=parts,
-            tests=tuple(test_grade(*one) for one in zip(tests, points, every, strict=True)),
+            tests=tuple(test_grade(*one) for one in zip(tests, points, runs_by_test, strict=True)),
             implementation=prepared.implementation,
             refused=own_paths(refused, prepared.folder),
             found=own_paths(found, prepared.folder),
@@ -242,7 +268,7 @@ class Grader:
             not_used=prepared.not_used,
             digest=prepared.digest,
             handed_in=prepared.handed_in,
-            ran_without_isolation=any(every) and not prepared.mode(self._mode).isolate,
+            ran_without_isolation=any(runs_by_test) and not prepared.mode(self._mode).isolate,
             audit_difference=self._journal.difference(prepared.submission.key, prepared.digest),
             over_total_limit=tuple(overrun.summary for overrun in overruns),
             **identity_of(prepared.submission.people[0]),

@@ -267,23 +267,34 @@ class FieldReading:
         return first if is_beyond else None
 
     def _choose_role(self, constants: Mapping[object, str]) -> None:
-        """Find the field of the role: by the names of its values, or else by what servers send while it has each."""
-        named = [each for shape in (str, int, bool) for each in self.named_like(Field.ROLE, shape)]
-        for path in named:
-            usual = self._usual_values(path)
+        """Find the field that holds the role, and which role each of its values stands for.
+
+        The trace shows a server's role now and then: one that sends AppendEntries leads. The field's value at those
+        moments is the evidence. The three steps below go from the strongest evidence to the weakest.
+        """
+        candidates = [path for shape in (str, int, bool) for path in self.named_like(Field.ROLE, shape)]
+        usual_by_path = {path: self._usual_values(path) for path in candidates}
+
+        # The values name their roles: "Leader", or 2 where the source has `Leader = 2`.
+        for path, usual in usual_by_path.items():
             names = constants if self._shapes[path] == {int} else {}
-            learned = {value: role for role, value in usual.items()}
             if _are_named_after_roles(usual, names):
                 self.paths[Field.ROLE] = path
-                self._roles = {**learned, **names} if names else {}
+                # A string needs no table, because `_role_of` reads the role from it.
+                self._roles = {**_roles_by_value(usual), **names} if names else {}
                 return
-            tells_roles_apart = len(learned) == len(usual) > 1
-            if tells_roles_apart and Field.ROLE not in self.paths:  # unless a later field has names, too
-                self.paths[Field.ROLE], self._roles = path, learned
-        if Field.ROLE not in self.paths:
-            self._choose_leader_mark(
-                [*named, *(path for path, had in self._shapes.items() if had <= {str, bool, int})]
-            )
+
+        # The values have no names, but each role that was seen has a value of its own.
+        for path, usual in usual_by_path.items():
+            roles = _roles_by_value(usual)
+            if len(roles) == len(usual) > 1:
+                self.paths[Field.ROLE] = path
+                self._roles = roles
+                return
+
+        # No field tells the roles apart. One of any name may still mark the leader.
+        plain_fields = [path for path, shapes in self._shapes.items() if shapes <= {str, bool, int}]
+        self._choose_leader_mark([*candidates, *plain_fields])
 
     def _choose_leader_mark(self, paths: list[str]) -> None:
         """Take a field of any name that has one value exactly while its server leads: ``True``, or ``"Leader"``."""
@@ -481,6 +492,10 @@ class FieldReading:
         if type(event) is Started and event.accepted and log:
             return abs(log.last - event.index) <= 1
         return None
+
+
+def _roles_by_value(usual: Mapping[str, object]) -> dict[object, str]:
+    return {value: role for role, value in usual.items()}
 
 
 def _are_named_after_roles(usual: Mapping[str, object], constants: Mapping[object, str]) -> bool:

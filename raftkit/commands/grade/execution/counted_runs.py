@@ -1,6 +1,9 @@
 """Which runs of a test count: those with the rubric's seeds, or others in place of vacuous or not applicable ones.
 
 A test with five seeds gets up to five other ones, and a test with fewer than three gets up to three.
+
+Invariants: the choice follows from the verdicts of the seeds, and never from the order in which runs end. Only a run
+that tested nothing is replaced, so another seed can never remove a failure.
 """
 
 from collections.abc import Callable
@@ -36,8 +39,8 @@ def counted_runs(
 ) -> CountedRuns:
     """Choose the runs that count; ``find`` returns what is known of a seed.
 
-    Others are asked for once all of the rubric's seeds are known, and only as many as are needed: so the choice
-    follows from the seeds, not from the order in which runs end. Without ``can_run``, none are asked for.
+    Others are asked for once all of the rubric's seeds are known, and only as many as are needed. Without ``can_run``,
+    none are asked for.
     """
     found = {seed: find(seed) for seed in test.seeds}
     known = [line for line in found.values() if line is not None]

@@ -1,4 +1,9 @@
-"""Turns the points of the runs into the grade: points by hand, late days and deductions."""
+"""Turns the points of the runs into the grade: points by hand, late days and deductions.
+
+Invariants: a total that the staff has set is final, and no late day reduces it. Otherwise the order is fixed: points by
+hand for single tests, the share for late days, the staff's share, and last the staff's fixed deduction. A grade never
+falls below 0, and a deduction never turns unknown points (None) into a number.
+"""
 
 from collections.abc import Iterator, Sequence
 from fractions import Fraction
@@ -34,6 +39,7 @@ def decided_grade(grade: StudentGrade, decision: Decision, rule: LateRule, attem
         told = ", ".join(_told(decision, days, cost))
         points = grade.points
         if points is not None:
+            # By way of text, because the float 3.33 is not exactly 333/100.
             left = Fraction(str(points)) * (1 - cost) * (1 - decision.share) - decision.minus
             points = float(round(max(left, Fraction(0)), 2))
     return msgspec.structs.replace(
