@@ -5,23 +5,19 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from random import Random
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias
 
 import msgspec
 
+from raftkit.cluster import Cluster, ClusterTask
 from raftkit.cluster.clerks import Clerks
+from raftkit.cluster.clients import Workload
+from raftkit.cluster.faults import FaultInjector
+from raftkit.cluster.raft_group import RaftGroup
 from raftkit.contract import Edition
 from raftkit.errors import RunFailed, SuiteError
 from raftkit.model import Failure, FailureLocation, Remark, Verdict
 from raftkit.model.evidence import Evidence
-from raftkit.suite._cluster_interface import (
-    ClusterProtocol,
-    Command,
-    FaultInjectorProtocol,
-    GroupProtocol,
-    TaskProtocol,
-    WorkloadProtocol,
-)
 from raftkit.suite._field_types import Saved
 from raftkit.suite._yaml_nodes import SourceLocation
 from raftkit.suite.expressions import (
@@ -39,6 +35,8 @@ from raftkit.suite.expressions import (
 
 if TYPE_CHECKING:
     from raftkit.suite._step import Step
+
+Command: TypeAlias = int | str
 
 MAX_STEPS_RUN = 1_000_000
 """Steps that one run of a test may take; the lab's longest takes about 15 000."""
@@ -88,14 +86,14 @@ class SuiteRun:
 
     test_id: str
     suite: str
-    cluster: ClusterProtocol
-    group: GroupProtocol
-    nemesis: FaultInjectorProtocol
-    workload: WorkloadProtocol
+    cluster: Cluster
+    group: RaftGroup
+    nemesis: FaultInjector
+    workload: Workload
     on_step: Callable[[StepMark], None]
     on_remark: Callable[[Remark], None]
     edition: Edition = field(default_factory=Edition)
-    background: list[TaskProtocol] = field(default_factory=list)
+    background: list[ClusterTask] = field(default_factory=list)
     wakes_ns: int = 0
     clients: Any = None
     clerks: Clerks | None = None

@@ -1,17 +1,14 @@
 """Runs the steps of a test against a cluster."""
 
 from collections.abc import Callable
-from typing import cast
 
+from raftkit.cluster import Cluster
 from raftkit.cluster.clerks import Clerks
+from raftkit.cluster.clients import Workload
+from raftkit.cluster.faults import FaultInjector
+from raftkit.cluster.raft_group import RaftGroup
 from raftkit.contract import Edition
 from raftkit.model import Remark
-from raftkit.suite._cluster_interface import (
-    ClusterProtocol,
-    FaultInjectorProtocol,
-    GroupProtocol,
-    WorkloadProtocol,
-)
 from raftkit.suite._context import Context, StepMark, SuiteRun
 from raftkit.suite._model import Test
 from raftkit.suite.steps import clients, tasks
@@ -19,11 +16,11 @@ from raftkit.suite.steps import clients, tasks
 
 def run_steps(
     test: Test,
-    cluster: ClusterProtocol,
-    nemesis: FaultInjectorProtocol,
-    workload: WorkloadProtocol,
+    cluster: Cluster,
+    nemesis: FaultInjector,
+    workload: Workload,
     *,
-    group: GroupProtocol | None = None,
+    group: RaftGroup,
     clerks: Clerks | None = None,
     on_step: Callable[[StepMark], None],
     on_remark: Callable[[Remark], None] = lambda _: None,
@@ -37,8 +34,6 @@ def run_steps(
     their own, and what they remark on to ``on_remark``. At the end what still runs in the background is
     waited for, clients are stopped, and what a ``workload`` saw is judged.
 
-    Without a ``group``, ``cluster`` must have the methods of a group, too.
-
     Steps allow what the tester of the lab's ``edition`` allows.
 
     Raises:
@@ -46,7 +41,6 @@ def run_steps(
             for example by dividing by zero, the kind is ``SuiteError`` and the verdict ``error``.
     """
     assert cluster.n == test.servers
-    group = group or cast(GroupProtocol, cluster)
     run = SuiteRun(
         test.id,
         test.suite,

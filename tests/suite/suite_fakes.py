@@ -280,7 +280,11 @@ def run_test(test: Test, cluster: FakeCluster | None = None, seed: int = 0) -> R
     cluster = cluster or FakeCluster(test.servers, seed)
     ran = Ran(cluster, [], None)
     try:
-        cluster.run(lambda: run_steps(test, cluster, ran.nemesis, ran.workload, on_step=ran.marks.append))
+        cluster.run(
+            lambda: run_steps(
+                test, cluster, ran.nemesis, ran.workload, group=cluster, on_step=ran.marks.append
+            )
+        )
     except RunFailed as failed:
         ran.failed = failed
     return ran

@@ -518,7 +518,12 @@ def test_steps_without_end_are_stopped(monkeypatch: pytest.MonkeyPatch) -> None:
     with pytest.raises(RunFailed, match="has run 10,000 steps"):
         cluster.run(
             lambda: run_steps(
-                suite_of(steps).tests[0], cluster, FakeNemesis(), FakeWorkload(), on_step=lambda mark: None
+                suite_of(steps).tests[0],
+                cluster,
+                FakeNemesis(),
+                FakeWorkload(),
+                group=cluster,
+                on_step=lambda mark: None,
             )
         )
 

@@ -7,8 +7,9 @@ from typing import Protocol
 
 import msgspec
 
+from raftkit.cluster import Cluster
+from raftkit.cluster.raft_group import RaftGroup
 from raftkit.model import PPM, SECOND, Quorum
-from raftkit.suite._cluster_interface import ClusterProtocol, GroupProtocol
 from raftkit.suite.expressions._values import Duration, Percentage, ServerNumber, Value, ValueKind
 
 ELECTION_TIMEOUT = Duration(SECOND)
@@ -44,21 +45,21 @@ class KnownName:
 
     kind: ValueKind
     doc: str
-    value: Callable[[ClusterProtocol, GroupProtocol], Value]
+    value: Callable[[Cluster, RaftGroup], Value]
     constant: Callable[[int], Value] | None = None
 
 
-def _servers(cluster: ClusterProtocol, wanted: Callable[[int], bool]) -> list[Value]:
+def _servers(cluster: Cluster, wanted: Callable[[int], bool]) -> list[Value]:
     return [ServerNumber(server) for server in range(cluster.n) if wanted(server)]
 
 
-def _terms(cluster: ClusterProtocol, group: GroupProtocol) -> list[Value]:
+def _terms(cluster: Cluster, group: RaftGroup) -> list[Value]:
     """The terms of the running servers, each once, lowest first."""
     states = (group.get_state(server) for server in range(cluster.n) if cluster.is_alive(server))
     return [*sorted({state[0] for state in states if state is not None})]
 
 
-def _current_leader(cluster: ClusterProtocol, group: GroupProtocol) -> Value:
+def _current_leader(cluster: Cluster, group: RaftGroup) -> Value:
     best_term, leader = -1, None
     for server in range(cluster.n):
         state = group.get_state(server) if cluster.is_alive(server) else None
@@ -67,7 +68,7 @@ def _current_leader(cluster: ClusterProtocol, group: GroupProtocol) -> Value:
     return leader
 
 
-def _majority(cluster: ClusterProtocol, group: GroupProtocol) -> Value:
+def _majority(cluster: Cluster, group: RaftGroup) -> Value:
     if group.membership is None:
         return Quorum.of_size(cluster.n).majority
     return max(Quorum(voters).majority for voters in group.membership.current.voter_sets)

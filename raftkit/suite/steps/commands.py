@@ -7,8 +7,7 @@ from dataclasses import dataclass
 import msgspec
 
 from raftkit.errors import RunFailed
-from raftkit.suite._cluster_interface import Command
-from raftkit.suite._context import Context
+from raftkit.suite._context import Command, Context
 from raftkit.suite._field_types import Saved
 from raftkit.suite._fields import Fielded, GroupSpec, declared, saves, value
 from raftkit.suite._step import Step, StepTrait, step

@@ -4,7 +4,7 @@
 
 from dataclasses import dataclass
 
-from raftkit.suite._cluster_interface import TaskProtocol
+from raftkit.cluster import ClusterTask
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import Saved
 from raftkit.suite._fields import saves, value
@@ -31,7 +31,7 @@ class _Tasks(Step):
     def blocks(self) -> tuple[Block, ...]:
         return (Block(self.steps),)
 
-    def _spawn(self, context: Context) -> list[TaskProtocol]:
+    def _spawn(self, context: Context) -> list[ClusterTask]:
         tasks = []
         for number in range(count_of(self.times, context, MAX_TASKS)):
             task = context.task_of_its_own()
