@@ -5,7 +5,8 @@ import pytest
 from raftkit.trace import ServerCreated, StateRead
 from raftkit.trace.calls import CallReader
 from raftkit.trace.history import TraceHistory
-from raftkit.trace.servers import Servers, ShownRole, log_before
+from raftkit.trace.known_log import log_before
+from raftkit.trace.servers import Servers, ShownRole
 from tests.oracles.history import History
 
 

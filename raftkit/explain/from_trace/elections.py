@@ -26,8 +26,8 @@ from raftkit.support.text import listed
 from raftkit.trace import Event, ServerCrashed
 from raftkit.trace.calls import Call, Handling
 from raftkit.trace.causality import server_of
+from raftkit.trace.known_log import KnownEntry, KnownLog, follow_log
 from raftkit.trace.run_history import RunHistory
-from raftkit.trace.servers import KnownEntry, KnownLog, follow_log
 
 TRYING_NS = 10 * SECOND
 """How long the tester offers a command to all servers."""

@@ -23,7 +23,7 @@ from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
 from raftkit.model.stack_text import first_stack
 from raftkit.trace import Raised, ReadEnded, RpcSent, SnapshotApplied
-from raftkit.trace.servers import log_before
+from raftkit.trace.known_log import log_before
 
 
 class _ConvictedWrite(NamedTuple):

@@ -14,7 +14,8 @@ from raftkit.trace import Event, RpcReplied, RpcSent, ServerCrashed, TestBegan
 from raftkit.trace.calls import Call, CallReader, Handling
 from raftkit.trace.causality import server_of
 from raftkit.trace.history import TraceHistory
-from raftkit.trace.servers import KnownLog, Servers, ShownRole, ShownState
+from raftkit.trace.known_log import KnownLog
+from raftkit.trace.servers import Servers, ShownRole, ShownState
 
 TAIL = 8
 """So many of the last entries of a log are shown."""

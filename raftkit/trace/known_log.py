@@ -5,7 +5,7 @@ Where the trace leaves room for two logs, less is known. So a step that contradi
 
 from bisect import bisect_left, insort
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 
@@ -20,10 +20,8 @@ from raftkit.trace._events import (
     Started,
 )
 from raftkit.trace.calls import Call, Handling, SentEntry
+from raftkit.trace.history import TraceHistory
 from raftkit.trace.messages import conflict_hints
-
-if TYPE_CHECKING:
-    from raftkit.trace.history import TraceHistory
 
 
 class KnownEntry(msgspec.Struct, frozen=True):
@@ -52,7 +50,7 @@ class KnownLog:
         followed_term: The latest term of a leader whose entries the server has taken.
     """
 
-    def __init__(self, history: "TraceHistory") -> None:
+    def __init__(self, history: TraceHistory) -> None:
         self._history = history
         self._entries: dict[int, KnownEntry] = {}
         self._indexes: list[int] = []  # of these entries, in order
@@ -297,7 +295,7 @@ def _named_entries(call: Call) -> dict[int, SentEntry]:
     return {call.prev_index: SentEntry(prev_term, None), **call.entries()}
 
 
-def follow_log(history: "TraceHistory", server: int) -> Iterator[tuple[Event, KnownLog]]:
+def follow_log(history: TraceHistory, server: int) -> Iterator[tuple[Event, KnownLog]]:
     """Yield each event of a server with the log before it. The log is one object that changes."""
     log = KnownLog(history)
     for event in history.of(server):
@@ -305,7 +303,7 @@ def follow_log(history: "TraceHistory", server: int) -> Iterator[tuple[Event, Kn
         log.see(event)
 
 
-def log_before(history: "TraceHistory", server: int, event: Event) -> KnownLog:
+def log_before(history: TraceHistory, server: int, event: Event) -> KnownLog:
     """Return the log of a server just before an event."""
     log = KnownLog(history)
     for earlier in history.of(server, before=event):
