@@ -13,10 +13,10 @@ from inspect import getattr_static
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
+from raftkit.model import SECOND
 from raftkit.simulator import BaseLock, Kernel, Task
 from raftkit.worlds.inline._calls import invoke
-from raftkit.worlds.inline._coroutine_deadlock import describe_coroutine
-from raftkit.worlds.inline._deadlock import describe
+from raftkit.worlds.inline._deadlock import WaitingThreads, describe_coroutine
 from raftkit.worlds.inline._lifetime import call_kill
 from raftkit.worlds.inline._server import Server
 from raftkit.worlds.inline._tracebacks import describe_error
@@ -80,10 +80,9 @@ def _fields(thing: Any) -> list[str]:
     return [name for name in names if type(name) is str]
 
 
-SECOND_NS = 1_000_000_000
-GRACE_NS = 2 * SECOND_NS
+GRACE_NS = 2 * SECOND
 """How long threads may take to notice ``kill()``: a sleep that has begun may end first."""
-WATCH_NS = 10 * SECOND_NS
+WATCH_NS = 10 * SECOND
 """How long the threads are watched after that."""
 MIN_STEPS_OF_SURVIVOR = 3
 """A server with this many steps while it is instrumented runs forever. A long sleeper may run once and end."""
@@ -150,13 +149,13 @@ class _LateStart:
         server = self._server
         if self.task is None or not isinstance(self.task.waits_for, BaseLock):
             return None
-        return describe(server.world.kernel, self.task, {server.group: server})
+        return WaitingThreads(server.world.kernel, [server]).describe(self.task)
 
 
 def _run(kernel: Kernel, ns: int) -> None:
     until_ns, most = kernel.now_ns + ns, kernel.steps + MOST_STEPS
     while kernel.next_ns() <= until_ns and kernel.steps < most:
-        kernel.run_until(min(until_ns, kernel.next_ns() + SECOND_NS // 10))
+        kernel.run_until(min(until_ns, kernel.next_ns() + SECOND // 10))
     kernel.advance(until_ns)
 
 
@@ -167,7 +166,7 @@ def _survivors(kernel: Kernel, server: Server, ran: set[Task], since_ns: int) ->
     """
     tasks = [task for task in kernel.tasks(server.group) if task in ran and task is not server.loop_task]
     tasks = [task for task in tasks if task.began_ns < since_ns] or tasks
-    threads = [describe(kernel, task, {server.group: server}) for task in tasks]
+    threads = list(map(WaitingThreads(kernel, [server]).describe, tasks))
     if server.loop is not None:
         threads += [describe_coroutine(server, task) for task in server.loop.live_tasks()]
     return threads
