@@ -3,10 +3,11 @@
 It depends on the contract and the kernel, and knows nothing of links, suites or verdicts.
 """
 
+from raftkit.worlds.in_process import inline_world
 from raftkit.worlds.inline._caught_error import first_error
 from raftkit.worlds.inline._file_use import FileUse
 from raftkit.worlds.inline._load_check import check_implementation, check_location
-from raftkit.worlds.inline._world import STEP_NS, InlineWorld, inline_world
+from raftkit.worlds.inline._world import STEP_NS, InlineWorld
 
 __all__ = [
     "STEP_NS",

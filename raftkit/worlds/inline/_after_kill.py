@@ -11,20 +11,17 @@ from collections.abc import Iterable, Iterator
 from functools import partial
 from inspect import getattr_static
 from types import ModuleType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from raftkit.model import SECOND
 from raftkit.simulator import BaseLock, Kernel, Task
 from raftkit.worlds.inline._calls import invoke
 from raftkit.worlds.inline._deadlock import WaitingThreads, describe_coroutine
 from raftkit.worlds.inline._lifetime import call_kill
+from raftkit.worlds.inline._runtime import Runtime
 from raftkit.worlds.inline._server import Server
 from raftkit.worlds.inline._tracebacks import describe_error
 from raftkit.worlds.messages import AfterKillState, StuckThread
-
-if TYPE_CHECKING:
-    from raftkit.worlds.inline._world import InlineWorld
-
 
 # -- Log entries still in memory
 
@@ -90,9 +87,7 @@ MOST_STEPS = 200_000
 """The most steps of all servers together in one period; more would show nothing new."""
 
 
-def kill_and_inspect(
-    world: "InlineWorld", servers: Iterable[Server], *, holdings: bool
-) -> list[AfterKillState]:
+def kill_and_inspect(world: Runtime, servers: Iterable[Server], *, holdings: bool) -> list[AfterKillState]:
     """Call each server's ``kill()``, let time pass, and return what remains. No output reaches the harness."""
     killed = list(servers)
     kernel = world.kernel

@@ -4,15 +4,12 @@ import inspect
 import typing
 from collections.abc import Sequence
 from difflib import get_close_matches
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from raftkit.errors import ContractError
 from raftkit.simulator import ModuleSpace
 from raftkit.worlds.inline._rpc_codec import Codec
 from raftkit.worlds.inline._waits import Wait
-
-if TYPE_CHECKING:
-    from raftkit.worlds.inline._server import Server
 
 LONGEST_NAME = 100
 """The length from which no similar name is suggested for a name."""
@@ -22,7 +19,7 @@ _NOT_RPC = frozenset({"start", "get_state", "kill", "snapshot"})
 class Handler:
     """A public method that peers may call."""
 
-    def __init__(self, server: "Server", cls: Any, method: str) -> None:
+    def __init__(self, space: ModuleSpace, servers: int, cls: Any, method: str) -> None:
         bound = (
             None
             if type(method) is not str or method.startswith("_")
@@ -45,11 +42,11 @@ class Handler:
         signature = _signature(bound)
         if signature is not None:
             _check_parameters(cls, method, signature)
-        args_type, reply_type = _annotations(server.space, bound, signature)
-        self.args = Codec(args_type, server.space)
-        self.reply = Codec(reply_type, server.space)
-        self.wait = [Wait(f"the reply of S{peer} to {method}") for peer in range(len(server.peers))]
-        self.names = [f"{method} from S{peer}" for peer in range(len(server.peers))]
+        args_type, reply_type = _annotations(space, bound, signature)
+        self.args = Codec(args_type, space)
+        self.reply = Codec(reply_type, space)
+        self.wait = [Wait(f"the reply of S{peer} to {method}") for peer in range(servers)]
+        self.names = [f"{method} from S{peer}" for peer in range(servers)]
         self.cls = cls
         self.method = method
 

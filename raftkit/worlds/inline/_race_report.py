@@ -1,21 +1,18 @@
 """The report of a data race: the shared object, and the thread, place and locks of both accesses."""
 
 from textwrap import indent
-from typing import TYPE_CHECKING
 
 from raftkit.model import Verdict
 from raftkit.simulator import BaseLock
 from raftkit.simulator.race import Access, Race, Variables
+from raftkit.worlds.inline._incarnation import Incarnation
 from raftkit.worlds.inline._tracebacks import frame_text, short_path, type_name
 from raftkit.worlds.messages import RaceAccess, ServerRaised
-
-if TYPE_CHECKING:
-    from raftkit.worlds.inline._server import Server
 
 KIND = "DataRace"
 
 
-def describe_race(server: "Server", race: Race) -> ServerRaised:
+def describe_race(server: Incarnation, race: Race) -> ServerRaised:
     """Describe a data race as an output for the harness."""
     what = _what(race)
     first = _access_text(server, race.earlier, race.wrote_earlier)
@@ -49,14 +46,14 @@ def _what(race: Race) -> str:
     return f"the {type_name(race.obj)} {' = '.join(names)}".rstrip()
 
 
-def _access_text(server: "Server", access: Access, is_write: bool) -> str:
+def _access_text(server: Incarnation, access: Access, is_write: bool) -> str:
     place = access.place
     did = "writes" if is_write else "reads"
     where = f"{short_path(place.filename)}:{place.line} in {place.function}"
     return f"thread {access.task.name!r} {did} it at {where}, {_held(server, access.held)}"
 
 
-def _race_access(server: "Server", access: Access, is_write: bool) -> RaceAccess:
+def _race_access(server: Incarnation, access: Access, is_write: bool) -> RaceAccess:
     place = access.place
     frame = indent(frame_text(place.filename, place.line, place.function), "    ")
     return RaceAccess(
@@ -64,7 +61,7 @@ def _race_access(server: "Server", access: Access, is_write: bool) -> RaceAccess
     )
 
 
-def _advice(server: "Server", race: Race) -> str:
+def _advice(server: Incarnation, race: Race) -> str:
     locks = [_name(server, lock) for lock in (*race.earlier.held, *race.later.held)]
     guard = f"hold {locks[0]} at both places" if locks else "take the same lock at both places"
     copies = "" if race.attribute else ", or give a copy to the other thread"
@@ -73,11 +70,11 @@ def _advice(server: "Server", race: Race) -> str:
     )
 
 
-def _held(server: "Server", held: tuple[BaseLock, ...]) -> str:
+def _held(server: Incarnation, held: tuple[BaseLock, ...]) -> str:
     return f"holding {' and '.join(_name(server, lock) for lock in held)}" if held else "holding no lock"
 
 
-def _name(server: "Server", lock: BaseLock) -> str:
+def _name(server: Incarnation, lock: BaseLock) -> str:
     """Name a lock by the implementation's attribute that holds it or its Condition; else by its kind."""
     for instance in (server.instance, getattr(server, "kv", None)):
         for name, value in getattr(instance, "__dict__", {}).items():

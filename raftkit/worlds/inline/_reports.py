@@ -9,7 +9,7 @@ from raftkit.model import Verdict
 from raftkit.simulator import BaseLock, Kernel, Refused, Task
 from raftkit.simulator.race import Race
 from raftkit.support.own_errors import observer
-from raftkit.worlds.inline._persister import DiskError
+from raftkit.worlds.inline._incarnation import DiskError
 from raftkit.worlds.inline._race_report import describe_race
 from raftkit.worlds.inline._stores_in_c import store_in_c
 from raftkit.worlds.inline._tracebacks import (

@@ -6,7 +6,7 @@ The world makes the Raft and the channel, and so it sees all that passes between
 from collections import deque
 from collections.abc import Callable
 from itertools import cycle
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import Any, NoReturn
 from zlib import crc32
 
 import msgspec
@@ -15,17 +15,15 @@ from raftkit.contract import ApplyMsg, service_classes
 from raftkit.errors import ContractError
 from raftkit.simulator import Task
 from raftkit.worlds.inline._answers import is_int
-from raftkit.worlds.inline._apply_channel import LocalApplyChannel
 from raftkit.worlds.inline._calls import call_raft
 from raftkit.worlds.inline._command_text import CommandText
 from raftkit.worlds.inline._handler import Handler
+from raftkit.worlds.inline._handles import LocalApplyChannel
+from raftkit.worlds.inline._runtime import Runtime
 from raftkit.worlds.inline._server import Server
 from raftkit.worlds.inline._tracebacks import safe_repr
 from raftkit.worlds.inline._waits import Wait
 from raftkit.worlds.messages import ApplyMessage, ApplySeen, CreateServer, SnapshotSeen, StartSeen
-
-if TYPE_CHECKING:
-    from raftkit.worlds.inline._world import InlineWorld
 
 _encode = msgspec.msgpack.Encoder().encode
 STALL_POLL_NS = 20_000_000
@@ -45,7 +43,7 @@ class ServiceServer(Server):
         kv: The instance of ``KVServer``, once it is constructed.
     """
 
-    def __init__(self, world: "InlineWorld", number: int, incarnation: int, servers: int) -> None:
+    def __init__(self, world: Runtime, number: int, incarnation: int, servers: int) -> None:
         super().__init__(world, number, incarnation, servers)
         self.kv: Any = None
         self.commands = CommandText(self.space)
@@ -252,7 +250,7 @@ class ReadOnlyPersister:
 class ClerkMachine(Server):
     """A ``Clerk``. It has no handlers; those of ``KVServer`` say how its requests are encoded."""
 
-    def __init__(self, world: "InlineWorld", number: int, incarnation: int, servers: int) -> None:
+    def __init__(self, world: Runtime, number: int, incarnation: int, servers: int) -> None:
         super().__init__(world, number, incarnation, servers)
         self.name = f"clerk {number - servers}"
 

@@ -18,7 +18,7 @@ def app():
         server=Mock(peers=[0, 1, 2], incarnation=1),
         thread=Mock(done=False, waits_for=None, on_park=None),
     )
-    app.server.world.cut_logs = {}
+    app.server.shared.cut_logs = {}
     adapter = SimpleNamespace(
         term=lambda: app.term, is_leader=lambda: False, log=list, commit_index=lambda: 0
     )

@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 
 from raftkit.contract.app_adapter import AppAdapter
 from raftkit.model import APP_PART_UNREAD
+from raftkit.simulator import Kernel
 from raftkit.worlds.inline.app._variables import AppVariable, AppVariables
 
 TITLES = {"term": "term", "is_leader": "role", "log": "log", "commit_index": "commit index"}
@@ -35,14 +36,6 @@ class StateReading(NamedTuple):
             or self.last_entry is not other.last_entry
             or self.snapshot_index != other.snapshot_index
         )
-
-    def is_compacted_since(self, before: "StateReading") -> bool:
-        """Guess whether the log has lost its beginning. Only runs from before ``APP_LOGS_CHECKED`` ask this."""
-        if self.snapshot_index != before.snapshot_index:
-            return True
-        has_same_end = self.last_entry is before.last_entry and not isinstance(self.last_entry, str)
-        has_dropped_committed = self.is_leader and before.is_leader and self.length < before.commit_index
-        return self.length < before.length and (has_same_end or has_dropped_committed)
 
     def entries(self, start: int, end: int) -> list[Any]:
         """Return the entries between two positions, as far as the log has them."""
@@ -135,6 +128,15 @@ class Getters:
                 if value == shown:
                     return place
         return None
+
+    def read_within_step(self, kernel: Kernel) -> StateReading | None:
+        """Read as if between two steps: a getter's reads are not the running thread's, so they race with nothing."""
+        task = kernel.current
+        kernel.current = None
+        try:
+            return self.try_read()
+        finally:
+            kernel.current = task
 
     def try_read(self) -> StateReading | None:
         """Return the state; None if it cannot be read, as may happen in the middle of a change."""

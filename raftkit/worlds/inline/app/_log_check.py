@@ -1,15 +1,11 @@
 """Tells the harness when committed entries leave a server's log, and what is known about why."""
 
-from typing import TYPE_CHECKING
-
 from raftkit.worlds.inline._tracebacks import safe_repr
 from raftkit.worlds.inline.app._getters import StateReading
 from raftkit.worlds.inline.app._log_copy import LogCopy, LogDamage
+from raftkit.worlds.inline.app._machine import AppMachine
 from raftkit.worlds.inline.app._words import command_of
 from raftkit.worlds.messages import AppCompacted, AppEntryLost, AppLogCut
-
-if TYPE_CHECKING:
-    from raftkit.worlds.inline.app._server import AppServer
 
 STEPS_FOR_EACH_ENTRY = 2
 """A log of 100 entries is read in full after 200 steps, so a step costs the same however long the log is."""
@@ -23,8 +19,8 @@ class LogCheck:
             cut the log, sleep, and add the same entries again.
     """
 
-    def __init__(self, server: "AppServer") -> None:
-        self._server, self._cut_logs = server, server.world.cut_logs
+    def __init__(self, server: AppMachine) -> None:
+        self._server, self._cut_logs = server, server.shared.cut_logs
         self._compacts = server.adapter.compacts
         self._began_cut = server.number in self._cut_logs
         self._copy = LogCopy()

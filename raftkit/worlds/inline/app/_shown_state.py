@@ -3,22 +3,20 @@
 A variable can change and still be the wrong one, such as a ``term`` that counts only the server's own elections.
 """
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from raftkit.trace.messages import MessageKind, accepted_term, kind_of, number
 from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._getters import Getters, StateReading
+from raftkit.worlds.inline.app._machine import AppMachine
 from raftkit.worlds.inline.app._views import kind_of_request
 from raftkit.worlds.inline.app._wrong_variables import GETTER_LAG_NS
-
-if TYPE_CHECKING:
-    from raftkit.worlds.inline.app._server import AppServer
 
 
 class ShownStateCheck:
     """Only AppendEntries and its acceptance show a term: a ballot may be a PreVote for one that never comes."""
 
-    def __init__(self, server: "AppServer") -> None:
+    def __init__(self, server: AppMachine) -> None:
         self._server = server
         self._highest_read_term = 0
         self._shown_term = 0
@@ -48,14 +46,14 @@ class ShownStateCheck:
 
     def check(self, getters: Getters, settled: StateReading) -> None:
         """Report a contradicted variable, before the test judges its value."""
-        world = self._server.world
+        shared = self._server.shared
         if self._shown_term > self._highest_read_term:
             fact = f"it is {settled.term} after this server has sent term {self._shown_term}"
             self._server.report(_mistakes.contradicted_variable("term", getters, fact))
         elif settled.term == self._led_term:
             # Once the role has been right on any server, a follower that sends heartbeats has a bug.
-            world.is_role_confirmed |= settled.is_leader
+            shared.is_role_confirmed |= settled.is_leader
             has_led_long = self._last_append_ns - self._first_append_ns >= GETTER_LAG_NS
-            if has_led_long and not world.is_role_confirmed:
+            if has_led_long and not shared.is_role_confirmed:
                 fact = "it shows no leader while this server sends AppendEntries"
                 self._server.report(_mistakes.contradicted_variable("is_leader", getters, fact))

@@ -60,7 +60,7 @@ class _OpenNetwork(AppNetwork):
     def _find_known(self, host: str, port: int) -> tuple[int | None, int] | None:
         if (host, port) in self._ends:
             return self._ends.index((host, port)), port
-        owners = [*self._server.world.port_owners.get(port, ())]
+        owners = [*self._server.shared.port_owners.get(port, ())]
         # Containers all have the same port, so another host with this server's port is another server.
         is_clear = len(owners) == 1 and (owners != [self._server.number] or host == "localhost")
         return (owners[0], port) if is_clear else None

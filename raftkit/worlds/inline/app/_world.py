@@ -1,10 +1,12 @@
 """The world of an app. It differs from any other inline world in who takes a request, and in what is no verdict."""
 
+from functools import partial
 from typing import Any
 
 from raftkit.contract import WATCHING_ADAPTER_FILE, Location
 from raftkit.simulator import Task
 from raftkit.worlds.inline._world import InlineWorld
+from raftkit.worlds.inline.app._machine import SharedFacts
 from raftkit.worlds.inline.app._server import AppServer
 from raftkit.worlds.inline.app._watched_server import WatchedServer
 from raftkit.worlds.inline.app.sockets import is_from_socket
@@ -12,29 +14,12 @@ from raftkit.worlds.messages import DeliverRequest, DeliverSegment, KillServer, 
 
 
 class AppWorld(InlineWorld):
-    """A world whose servers run an app.
-
-    Attributes:
-        cut_logs: The lengths of the logs that have lost their beginning, by server. Any other server may get a snapshot
-            from one of these, so none applies anything until the harness knows whether that was a compaction.
-        port_owners: The servers that have had each port.
-        has_receipts: By topic, whether a bare answer to such a request is only a receipt; None while that is open.
-        ballot_types: The numbers that are known to stand for a RequestVote, and not for a PreVote.
-        changed_parts: The parts of the state that have changed on any server, by their getters.
-        is_role_confirmed: Whether the role of any server has said "leader" in a term in which it has acted as one.
-    """
+    """A world whose servers run an app."""
 
     def __init__(self, location: Location, seed: str, **options: Any) -> None:
         super().__init__(location, seed, **options)
-        self.cut_logs: dict[int, int] = {}
-        self.port_owners: dict[int, dict[int, None]] = {}
-        self.has_receipts: dict[str, bool | None] = {}
-        self.ballot_types: set[int] = set()
-        self.changed_parts: set[str] = set()
-        self.is_role_confirmed = False
-        self._machines = {
-            Role.RAFT: WatchedServer if location.path.name == WATCHING_ADAPTER_FILE else AppServer
-        }
+        machine = WatchedServer if location.path.name == WATCHING_ADAPTER_FILE else AppServer
+        self._machines = {Role.RAFT: partial(machine, SharedFacts())}
         self._running: AppServer | None = None
         self._takers[DeliverRequest] = self._deliver
         self._takers[DeliverSegment] = self._deliver_segment

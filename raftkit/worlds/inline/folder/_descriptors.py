@@ -127,7 +127,7 @@ class Descriptors:
         self._unlock(opened)
         if kind == fcntl.LOCK_UN:
             return
-        kernel = self.files.server.world.kernel
+        kernel = self.files.server.kernel
         while any(
             other.node == opened.node and other.lock and fcntl.LOCK_EX in (kind, other.lock)
             for other in self._open.values()
@@ -147,7 +147,7 @@ class Descriptors:
     def _unlock(self, opened: OpenNode) -> None:
         opened.lock = 0
         while self._waiting:
-            self.files.server.world.kernel.wake(self._waiting.pop(0))
+            self.files.server.kernel.wake(self._waiting.pop(0))
 
     def report_buffers(self, flushed: tuple[str, int] | None) -> None:
         """Report bytes that are still in buffers. Those from the line ``flushed`` are flushed and synced instead."""

@@ -32,12 +32,11 @@ from raftkit.model.files import (
 )
 from raftkit.simulator import EPOCH_SECONDS, refuse
 from raftkit.support.paths import is_harness_frame, is_stdlib_file
-from raftkit.worlds.inline._persister import DiskError, reach_disk
+from raftkit.worlds.inline._incarnation import DiskError, Incarnation
 from raftkit.worlds.inline._tracebacks import encodable
 from raftkit.worlds.messages import FolderChanged
 
 if TYPE_CHECKING:
-    from raftkit.worlds.inline._server import Server
     from raftkit.worlds.inline.folder._project import ProjectFiles
 
 SHORT_WRITES = 0.5
@@ -83,7 +82,7 @@ class FileSystem:
         project: What an app sees below its own files.
     """
 
-    def __init__(self, server: "Server", image: FolderImage) -> None:
+    def __init__(self, server: Incarnation, image: FolderImage) -> None:
         self.server = server
         self.path = f"{PARENT}/S{server.number}"
         self.contents = FolderContents(image)
@@ -239,7 +238,7 @@ class FileSystem:
         size, missing = len(self.data(node)), 0
         if not data:
             return 0
-        if self._refusals_left and self._filled_at_ns == self.server.world.kernel.now_ns:
+        if self._refusals_left and self._filled_at_ns == self.server.kernel.now_ns:
             self._refusals_left -= 1
             self.report(FolderOperation.FAILED_WRITE, node, length=len(data), site=site, by=by)
             raise DiskError(errno.ENOSPC, os.strerror(errno.ENOSPC))
@@ -251,7 +250,7 @@ class FileSystem:
                 self.report(FolderOperation.FAILED_WRITE, node, length=len(data), site=site, by=by)
                 raise
             if self.server.fails_partly:
-                self._filled_at_ns, self._refusals_left = self.server.world.kernel.now_ns, WRITES_WHILE_FULL
+                self._filled_at_ns, self._refusals_left = self.server.kernel.now_ns, WRITES_WHILE_FULL
             data, missing = data[:part], len(data) - part
         self._grow(node, max(0, offset + len(data) - size))
         inside = max(0, size - offset)
@@ -309,7 +308,7 @@ class FileSystem:
         for copy in self.after_write:
             copy(change)
         if not server.cut and (self.links[node] or not node):
-            server.world.emit(FolderChanged(server.number, server.incarnation, change, self.is_trial))
+            server.emit(FolderChanged(server.number, server.incarnation, change, self.is_trial))
         if operation in WRITES and node in self.contents.attributes:
             self.set_attributes(node, modified_ns=None)
 
@@ -334,7 +333,7 @@ class FileSystem:
 
     def refuse(self, call: str, what: str) -> NoReturn:
         """End the test: the server has asked for something that its folder does not offer."""
-        refuse(self.server.world.kernel, call, what)
+        refuse(self.server.kernel, call, what)
 
     # -- inside ----------------------------------------------------------------
 
@@ -342,7 +341,7 @@ class FileSystem:
         if is_harness_frame(file) or is_stdlib_file(file) or file.startswith("<"):
             return None
         text = linecache.getline(file, line).rstrip()
-        file = file.removeprefix(f"{self.server.world.location.raft.path.parent}/")
+        file = file.removeprefix(f"{self.server.location.raft.path.parent}/")
         file, function, text = (encodable(each)[:LONGEST_PATH] for each in (file, function, text))
         return CallSite(file, line or 0, function, text)
 
@@ -391,7 +390,7 @@ class FileSystem:
 
     def _reach_disk(self) -> None:
         try:
-            reach_disk(self.server)
+            self.server.reach_disk()
         except DiskError:
             self.has_failed = True
             raise

@@ -15,17 +15,15 @@ import tempfile
 from collections.abc import Callable, Iterator
 from functools import cache, update_wrapper
 from types import FunctionType, MethodType
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import Any, NoReturn
 
 from raftkit.model.files import ROOT, FolderImage, FolderOperation
 from raftkit.simulator import Kernel
+from raftkit.worlds.inline._incarnation import Incarnation
 from raftkit.worlds.inline._tracebacks import stems_from
 from raftkit.worlds.inline.folder._file_system import Elsewhere, FileSystem
 from raftkit.worlds.inline.folder._maps import FileMap, make_struct, map_file
 from raftkit.worlds.inline.folder._os_calls import _OsCalls
-
-if TYPE_CHECKING:
-    from raftkit.worlds.inline._server import Server
 
 _BOUND_EARLY = ("bz2", "glob", "pathlib", "pathlib._os", "shutil", "tarfile", "tempfile")
 """Standard modules that keep such functions under names of their own, as ``tempfile`` keeps ``os.unlink``."""
@@ -43,7 +41,7 @@ class ServerFolder:
     """
 
     def __init__(
-        self, server: "Server", image: FolderImage, flushed: tuple[str, int] | None, *, reads_cwd: bool
+        self, server: Incarnation, image: FolderImage, flushed: tuple[str, int] | None, *, reads_cwd: bool
     ) -> None:
         self.files = FileSystem(server, image)
         self.calls = _OsCalls(self.files, reads_cwd=reads_cwd)
@@ -56,7 +54,7 @@ class ServerFolder:
             _rebind(names, replaced)
         if not reads_cwd:
             server.space.modules.setdefault("struct", make_struct())
-        _folders.setdefault(server.world.kernel, {})[server.group] = self
+        _folders.setdefault(server.kernel, {})[server.group] = self
 
     def before_message(self) -> None:
         """Report what the server has written, but what no call has brought to a file yet."""
@@ -105,9 +103,9 @@ class ServerFolder:
         server = self.files.server
         self.files.is_closed = True
         self._leave_sqlite(self.files)
-        _folders.get(server.world.kernel, {}).pop(server.group, None)
-        if not _folders.get(server.world.kernel):
-            _folders.pop(server.world.kernel, None)
+        _folders.get(server.kernel, {}).pop(server.group, None)
+        if not _folders.get(server.kernel):
+            _folders.pop(server.kernel, None)
 
     def _lead_sqlite(self, database: object) -> bool:
         from raftkit.worlds.inline.folder import _sqlite  # only its users pay for ctypes

@@ -17,7 +17,6 @@ from types import ModuleType
 from typing import Any
 
 from raftkit.model.files import PAGE, WRITES, FileChange, FolderOperation
-from raftkit.worlds.inline._persister import take_time
 from raftkit.worlds.inline.folder._descriptors import OpenNode
 from raftkit.worlds.inline.folder._file_system import fail
 from raftkit.worlds.inline.folder._lending import LendingMap
@@ -101,7 +100,7 @@ class FileMap(LendingMap):  # type: ignore[misc]
         if offset % PAGE:
             fail(errno.EINVAL)
         if self._access == mmap.ACCESS_WRITE and size:
-            take_time(self._files.server)
+            self._files.server.take_time_to_save()
             self._files.sync(self._node, self._offset + offset, size, "mmap")
 
     def madvise(self, option: int, start: int = 0, length: int = sys.maxsize >> 1, /) -> None:

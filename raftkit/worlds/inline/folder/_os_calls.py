@@ -9,7 +9,6 @@ from contextlib import contextmanager, suppress
 from typing import Any, Self
 
 from raftkit.model.files import ABOVE, MOST_BYTES, MOST_NAMES, ROOT, SECTOR, is_folder
-from raftkit.worlds.inline._persister import take_time
 from raftkit.worlds.inline.folder._descriptors import (
     BUFFER_BYTES,
     FIRST_DESCRIPTOR,
@@ -183,11 +182,11 @@ class _OsCalls:
 
     def fsync(self, fd: Any) -> None:
         node = self._opened(fd).node
-        take_time(self._files.server)
+        self._files.server.take_time_to_save()
         self._files.sync(node)
 
     def sync(self) -> None:
-        take_time(self._files.server)
+        self._files.server.take_time_to_save()
         self._files.sync(0)
 
     # -- names -------------------------------------------------------------------

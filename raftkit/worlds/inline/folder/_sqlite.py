@@ -118,7 +118,7 @@ def _x_randomness(vfs: int, size: int, out: int) -> int:
 
 def _x_sleep(vfs: int, microseconds: int) -> int:
     """Let the thread run that holds the lock for which this one waits."""
-    kernel = _running().server.world.kernel
+    kernel = _running().server.kernel
     if kernel.current is not None and not kernel.current.dying:
         kernel.sleep(microseconds * 1000)
     return microseconds

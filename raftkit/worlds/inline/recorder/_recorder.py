@@ -7,11 +7,12 @@ from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from functools import partial
 from types import FrameType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from weakref import WeakKeyDictionary
 
 import msgspec
 
+from raftkit.contract import Location
 from raftkit.field_rules.recording.records import (
     NO_SITE,
     Blocked,
@@ -28,8 +29,9 @@ from raftkit.field_rules.recording.records import (
     Turn,
     Waiting,
 )
-from raftkit.simulator import BaseLock, Task
+from raftkit.simulator import BaseLock, Kernel, Task
 from raftkit.support.own_errors import observer
+from raftkit.worlds.inline._incarnation import Incarnation
 from raftkit.worlds.inline._tracebacks import first_in_group, presentable, type_name
 from raftkit.worlds.inline.recorder._blocking import find_blocking_call
 from raftkit.worlds.inline.recorder._fields import UNRECORDED, ClassLayout, FieldScanner, scalar
@@ -46,10 +48,6 @@ from raftkit.worlds.messages import (
     RpcReply,
     ServerRaised,
 )
-
-if TYPE_CHECKING:
-    from raftkit.worlds.inline._server import Server
-    from raftkit.worlds.inline._world import InlineWorld
 
 NO_THREAD = -1
 LONGEST_TUPLE = 4
@@ -166,7 +164,7 @@ class RecordedCall:
 @dataclass(slots=True)
 class _RecordedServer:
     recorder: "Recorder"
-    server: "Server"
+    server: Incarnation
     fields: FieldScanner
     instance: Any = None
 
@@ -212,15 +210,16 @@ class Recorder:
         outermost: The last call at depth 1 that has run a statement.
     """
 
-    def __init__(self, world: "InlineWorld") -> None:
-        self.sources = SourceCompiler(world.location)
+    def __init__(self, kernel: Kernel, locks: Any, location: Location) -> None:
+        self.sources = SourceCompiler(location)
         self.thread = NO_THREAD
         self.statements: dict[int, Ran] = {}
         self.outermost: RecordedCall | None = None
         self.last_taking: _Taking | None = None
-        self._kernel = world.kernel
+        self._kernel = kernel
+        self._is_app = location.is_app
         self._recorded: set[int] = set()
-        self._servers: dict[int, Server] = {}
+        self._servers: dict[int, Incarnation] = {}
         """The latest incarnation of each server whose statements are recorded."""
         self._scanned: dict[int, _RecordedServer] = {}
         self._records: list[Record] = []
@@ -230,22 +229,22 @@ class Recorder:
         self._proxies: dict[int, tuple[int, tuple[int, ...]]] = {}
         """Tasks without code of the implementation, as ``wait_for`` makes them, with their creator and its stack."""
         self._kernel.observe(self._begin_step)
-        self._follow_locks(world)
+        self._follow_locks(locks)
 
-    def _follow_locks(self, world: "InlineWorld") -> None:
-        for kind in (world.locks.Lock, world.locks.RLock):
+    def _follow_locks(self, locks: Any) -> None:
+        for kind in (locks.Lock, locks.RLock):
             kind.place = self._noting_takings(kind.place)
 
     # -- for the world -------------------------------------------------------
 
-    def enter(self, server: "Server") -> None:
+    def enter(self, server: Incarnation) -> None:
         """Record a server, before its code is loaded."""
         space = server.space
         self._recorded.add(server.number)
         space.compile_own = self.sources.compile
         self._follow(server, partial(layout_of, space, self.sources))
 
-    def _follow(self, server: "Server", layout_of: Callable[[type], ClassLayout]) -> None:
+    def _follow(self, server: Incarnation, layout_of: Callable[[type], ClassLayout]) -> None:
         space = server.space
         space.on_spawn = partial(self._on_spawn, server)
         space.on_cancel = partial(self._on_cancel, server)
@@ -254,11 +253,11 @@ class Recorder:
         space.on_async_lock = self._note_taking
         space.builtins[ENTER] = partial(RecordedCall, self, self._scan(server, layout_of))
 
-    def _scan(self, server: "Server", layout_of: Callable[[type], ClassLayout]) -> _RecordedServer:
+    def _scan(self, server: Incarnation, layout_of: Callable[[type], ClassLayout]) -> _RecordedServer:
         recorded = self._scanned[server.number] = _RecordedServer(self, server, FieldScanner(layout_of))
         return recorded
 
-    def begin_at(self, server: "Server", node: Any) -> None:
+    def begin_at(self, server: Incarnation, node: Any) -> None:
         """Record the fields of an app's node from now on. No statement is known to have given them their values."""
         if node is not None:
             recorded = self._scanned[server.number]
@@ -284,11 +283,11 @@ class Recorder:
 
         return block()
 
-    def received(self, server: "Server", line: int) -> None:
+    def received(self, server: Incarnation, line: int) -> None:
         """The running thread gets the message that this line of the trace shows."""
         self.add(server, self.running_thread(), Received(line))
 
-    def connect_failed(self, server: "Server") -> None:
+    def connect_failed(self, server: Incarnation) -> None:
         """The running thread has waited for a connection, and is about to raise."""
         if stack := self._stack():
             self.add(server, self.running_thread(), ConnectFailed(stack))
@@ -297,13 +296,13 @@ class Recorder:
         """Remember the line of a reply until its caller runs."""
         self._reply_lines[message.call] = message.line
 
-    def call_ended(self, server: "Server", call: int) -> None:
+    def call_ended(self, server: Incarnation, call: int) -> None:
         """The running thread goes on after this call."""
         if (line := self._reply_lines.pop(call, None)) is not None:
             self.received(server, line)
 
     @observer
-    def before(self, output: Any, server: "Server | None", error: BaseException | None) -> list[Any]:
+    def before(self, output: Any, server: Incarnation | None, error: BaseException | None) -> list[Any]:
         """Return the outputs that go before an output of the running server."""
         if type(output) is LogLine and not self._records:
             # Statements are summed up until the next flush. A loop that prints would use up the room line by line.
@@ -322,7 +321,7 @@ class Recorder:
         self.thread = NO_THREAD
         return self._flush()
 
-    def report_locks(self, server: "Server") -> Recorded:
+    def report_locks(self, server: Incarnation) -> Recorded:
         """Return the locks of a server for which threads wait, and where each of its threads waits."""
         records: list[Record] = []
         awaited = dict(self._awaited_locks(server))
@@ -355,14 +354,12 @@ class Recorder:
 
     # -- for calls -----------------------------------------------------------
 
-    def is_recording(self, server: "Server") -> bool:
+    def is_recording(self, server: Incarnation) -> bool:
         """Whether it is a server and no clerk, has not crashed, and there is room for records."""
-        is_getter = (
-            server.world.is_app and self._kernel.current is None
-        )  # raftkit reads a property of the app
+        is_getter = self._is_app and self._kernel.current is None  # raftkit reads a property of the app
         return server.number in self._recorded and not server.cut and self._room > 0 and not is_getter
 
-    def begin_turn(self, server: "Server", thread: int) -> bool:
+    def begin_turn(self, server: Incarnation, thread: int) -> bool:
         """Let the next records be of this thread; return False if nothing is recorded of it."""
         if not self.is_recording(server):
             return False
@@ -370,7 +367,7 @@ class Recorder:
         self._append(Turn(server.number, server.incarnation, thread, self._kernel.now_ns))
         return True
 
-    def add(self, server: "Server", thread: int, record: Record) -> None:
+    def add(self, server: Incarnation, thread: int, record: Record) -> None:
         """Add a record of a thread."""
         if self.thread == thread or self.begin_turn(server, thread):
             self._append(record)
@@ -404,11 +401,11 @@ class Recorder:
             if server.group == task.group and (blocked := self._find_block(server, task)):
                 self.add(server, task.id, blocked)
 
-    def _find_block(self, server: "Server", task: Task) -> Blocked | None:
+    def _find_block(self, server: Incarnation, task: Task) -> Blocked | None:
         kind = find_blocking_call(task)
         return None if kind is None else Blocked(kind, task.since_ns, self._stack_of(server, task))
 
-    def _on_never_awaited(self, server: "Server", name: str) -> None:
+    def _on_never_awaited(self, server: Incarnation, name: str) -> None:
         if self._kernel.current is not None and (stack := self._stack()):
             self.add(server, self.running_thread(), DroppedCoroutine(presentable(name, LONGEST_ERROR), stack))
 
@@ -432,18 +429,18 @@ class Recorder:
         self.thread = NO_THREAD
         return [*outputs, Recorded(_encode([]), is_complete=False)]
 
-    def _on_spawn(self, server: "Server", task: int, coroutine: Any) -> None:
+    def _on_spawn(self, server: Incarnation, task: int, coroutine: Any) -> None:
         if self._kernel.current is None:
             return  # the world begins a handler
         code, thread = getattr(coroutine, "cr_code", None), self.running_thread()
         if code is not None and code.co_qualname in _PROXIES and (stack := self._stack()):
             self._proxies[task] = thread, stack
-        elif code is not None and server.world.is_app and code.co_filename not in self.sources:
+        elif code is not None and self._is_app and code.co_filename not in self.sources:
             self.continues_in(task)  # a package has tasks of its own for a request
         else:
             self.add(server, thread, Spawned(task))
 
-    def _on_cancel(self, server: "Server", task: int) -> None:
+    def _on_cancel(self, server: Incarnation, task: int) -> None:
         if self._kernel.current is not None and (stack := self._stack()):
             self.add(server, self.running_thread(), Cancelled(task, stack))
 
@@ -462,7 +459,7 @@ class Recorder:
             self.running_thread(), self._stack(), self._kernel.now_ns
         )
 
-    def _awaited_locks(self, server: "Server") -> Iterator[tuple[Any, Any]]:
+    def _awaited_locks(self, server: Incarnation) -> Iterator[tuple[Any, Any]]:
         """Yield each thread or task that waits for a lock, with that lock."""
         for task in self._kernel.tasks(server.group):
             if isinstance(task.waits_for, BaseLock):
@@ -470,7 +467,7 @@ class Recorder:
         if server.loop is not None:
             yield from ((task, lock) for task, (lock, _) in server.loop.lock_waits.items())
 
-    def _stack_of(self, server: "Server", owner: Any) -> tuple[int, ...]:
+    def _stack_of(self, server: Incarnation, owner: Any) -> tuple[int, ...]:
         """Return where a thread or a task of an event loop waits."""
         if isinstance(owner, Task):
             return self.sources.stack(None if owner.glet is None else owner.glet.gr_frame)

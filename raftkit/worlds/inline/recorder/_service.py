@@ -3,9 +3,12 @@
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from raftkit.contract import Location
 from raftkit.field_rules.recording.records import Changed, PathRead, Took
+from raftkit.simulator import Kernel
+from raftkit.worlds.inline._incarnation import Incarnation
 from raftkit.worlds.inline.recorder._fields import ClassLayout
 from raftkit.worlds.inline.recorder._hooks import ENTER
 from raftkit.worlds.inline.recorder._recorder import Recorder
@@ -13,28 +16,24 @@ from raftkit.worlds.inline.recorder._service_data import ServiceData
 from raftkit.worlds.inline.recorder._sources import SourceCompiler
 from raftkit.worlds.messages import ApplySeen
 
-if TYPE_CHECKING:
-    from raftkit.worlds.inline._server import Server
-    from raftkit.worlds.inline._world import InlineWorld
-
 
 class ServiceRecorder(Recorder):
     """Records the services of a world, and not their Rafts."""
 
-    def __init__(self, world: "InlineWorld") -> None:
-        super().__init__(world)
-        self.sources = SourceCompiler(world.location, records_service=True)
+    def __init__(self, kernel: Kernel, locks: Any, location: Location) -> None:
+        super().__init__(kernel, locks, location)
+        self.sources = SourceCompiler(location, records_service=True)
 
-    def _follow(self, server: "Server", layout_of: Callable[[type], ClassLayout]) -> None:
+    def _follow(self, server: Incarnation, layout_of: Callable[[type], ClassLayout]) -> None:
         server.space.builtins[ENTER] = partial(
             _ServiceCall, self, _RecordedService(server, ServiceData(layout_of))
         )
 
-    def call_ended(self, server: "Server", call: int) -> None:
+    def call_ended(self, server: Incarnation, call: int) -> None:
         """Forget the line of the reply: only the Raft makes calls."""
         self._reply_lines.pop(call, None)
 
-    def before(self, output: Any, server: "Server | None", error: BaseException | None) -> list[Any]:
+    def before(self, output: Any, server: Incarnation | None, error: BaseException | None) -> list[Any]:
         """Return the outputs that go before an output of the running server."""
         if server is not None and type(output) is ApplySeen:
             self.add(server, self.running_thread(), Took(output.index, output.command is None))
@@ -43,7 +42,7 @@ class ServiceRecorder(Recorder):
 
 @dataclass(slots=True)
 class _RecordedService:
-    server: "Server"
+    server: Incarnation
     data: ServiceData
     instance: Any = None
 

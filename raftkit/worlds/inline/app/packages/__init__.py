@@ -28,7 +28,7 @@ import importlib.util
 import sys
 from contextlib import suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from packaging.version import Version
 
@@ -37,9 +37,7 @@ from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError
 from raftkit.worlds.inline._tracebacks import causes
 from raftkit.worlds.inline.app import _mistakes
-
-if TYPE_CHECKING:
-    from raftkit.worlds.inline.app._server import AppServer
+from raftkit.worlds.inline.app._machine import AppMachine
 
 
 class NetworkPackage(NamedTuple):
@@ -71,7 +69,7 @@ _ERRORS_OF_CALLS = frozenset({
 _unconnected = dict(PACKAGES)
 
 
-def connect_imported(server: "AppServer") -> None:
+def connect_imported(server: AppMachine) -> None:
     """Connect the packages that have been imported since the last call."""
     for name in [name for name in _unconnected if name in sys.modules and name not in server.space.modules]:
         try:

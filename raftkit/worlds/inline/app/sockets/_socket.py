@@ -6,7 +6,7 @@ import socket
 from collections.abc import Callable, Iterable
 from typing import Any, NoReturn, Self
 
-from raftkit.worlds.inline._lock_over_call import report_lock_over_call
+from raftkit.worlds.inline._handles import report_lock_over_call
 from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app.packages.seams import running_app
 from raftkit.worlds.inline.app.sockets._calls import SocketData
