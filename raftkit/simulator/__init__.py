@@ -4,7 +4,6 @@ It knows nothing of Raft, of networks or of suites, and it reads no real clock a
 source: everything follows from a seed.
 """
 
-from raftkit.model import Instrumentation
 from raftkit.simulator._audit_hook import (
     RefusedOperation,
     guard,
@@ -15,10 +14,10 @@ from raftkit.simulator._audit_hook import (
 )
 from raftkit.simulator._chance import changeable_chance, random_stream
 from raftkit.simulator._clock_drift import TRUE_RATE, DriftingClock
-from raftkit.simulator._installed_packages import NETWORK_PACKAGES, is_in_network_package
 from raftkit.simulator._kernel import NEVER, SLEEP, TIMED_OUT, Kernel, Task, TaskKilled, leaked_task_count
 from raftkit.simulator._module_space import ModuleSpace
-from raftkit.simulator._pauses import HELD_UP, PausedTurn, Pauses
+from raftkit.simulator._network_packages import NETWORK_PACKAGES, is_in_network_package
+from raftkit.simulator._pauses import HELD_UP, PausedTurn, Pauses, Wait
 from raftkit.simulator._preemption import INTERRUPTED
 from raftkit.simulator._random_streams import FIRST_DRAW_NS, BoundedRandom, ChosenDraws, DrawPlaces
 from raftkit.simulator._stub_modules import STUB_MODULES
@@ -45,7 +44,6 @@ __all__ = [
     "ChosenDraws",
     "DrawPlaces",
     "DriftingClock",
-    "Instrumentation",
     "Kernel",
     "LogRecord",
     "ModuleSpace",
@@ -55,6 +53,7 @@ __all__ = [
     "RefusedOperation",
     "Task",
     "TaskKilled",
+    "Wait",
     "changeable_chance",
     "compile_source",
     "current_space",

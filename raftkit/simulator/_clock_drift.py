@@ -5,12 +5,7 @@ that clock: one that is 10 % fast shows 11 s after 10, and a sleep of one second
 never goes back.
 """
 
-from typing import TYPE_CHECKING, Any
-
 import msgspec
-
-if TYPE_CHECKING:
-    from raftkit.simulator._kernel import Kernel
 
 TRUE_RATE = 1_000_000
 """Microseconds that a true clock shows after a second."""
@@ -30,32 +25,3 @@ class DriftingClock(msgspec.Struct):
     def true_ns(self, span_ns: int) -> int:
         """How long it takes until it has moved on by a span."""
         return -(-span_ns * TRUE_RATE // self.rate)
-
-
-class DriftingClocks:
-    """The clocks of a kernel that are not true, or once were not; it puts itself in the kernel's way."""
-
-    def __init__(self, kernel: "Kernel") -> None:
-        self._kernel = kernel
-        self._clocks: dict[object, DriftingClock] = {}
-        self._park = kernel.park
-        kernel.park = self.park  # type: ignore[method-assign]
-        kernel.clock_ns = self.clock_ns  # type: ignore[method-assign]
-
-    def set(self, group: object, ppm: int) -> None:
-        """Let a group's clock run too fast from now on, by so many millionths; too slow, below 0."""
-        now_ns = self._kernel.now_ns
-        self._clocks[group] = DriftingClock(self.clock_ns(group), now_ns, TRUE_RATE + ppm)
-
-    def clock_ns(self, group: object) -> int:
-        """What a group's clock shows."""
-        clock = self._clocks.get(group)
-        return self._kernel.now_ns if clock is None else clock.at(self._kernel.now_ns)
-
-    def park(self, waits_for: Any, timeout_ns: int | None = None) -> Any:
-        """As the kernel's: a time-out ends when it is over by the task's own clock."""
-        task = self._kernel.current
-        clock = None if task is None else self._clocks.get(task.group)
-        if clock is not None and timeout_ns is not None:
-            timeout_ns = clock.true_ns(timeout_ns)
-        return self._park(waits_for, timeout_ns)

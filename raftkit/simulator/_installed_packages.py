@@ -10,35 +10,15 @@ import sys
 from functools import cache
 from importlib.machinery import EXTENSION_SUFFIXES, ModuleSpec
 from pathlib import Path
-from types import FrameType
 from typing import NamedTuple
 
-from raftkit.simulator.instrument import TICK
+from raftkit.simulator._network_packages import HTTP_CLIENTS
 from raftkit.simulator.stdlib._fakes import FAKE_MODULES, UNUSABLE_MODULES
 from raftkit.support.paths import is_stdlib_file
 
 _HARMLESS = {"importlib", "os", "sys", *UNUSABLE_MODULES}
 _NAMES = "|".join(sorted({*FAKE_MODULES, "concurrent", "queue", "sched"} - _HARMLESS)).replace(".", r"\.")
 _TOUCHES = re.compile(rf"^[ \t]*(?:import|from)\s+(?:[\w.]+\s*,\s*)*(?:{_NAMES})\b".encode(), re.MULTILINE)
-
-
-_CLIENTS = frozenset({"requests", "urllib3"})
-"""Packages that many implementations import but none can use here; a copy for each server would be slow."""
-NETWORK_PACKAGES = frozenset({
-    "aiohttp", "annotated_types", "anyio", "attr", "attrs", "blinker", "click", "fastapi", "flask", "grpc", "httpcore",
-    "httpx", "itsdangerous", "jinja2", "pydantic", "sniffio", "starlette", "typing_extensions", "typing_inspection",
-    "uvicorn", "werkzeug", *_CLIENTS,
-})  # fmt: skip
-"""Packages of gRPC and HTTP, and what they import. All servers share them: a copy of Flask for each
-makes a test four times as slow, and one of FastAPI does not load. Where an app uses one, raftkit connects it."""
-
-
-def is_in_network_package(frame: FrameType) -> bool:
-    """Whether a frame is of such a shared package. Dozens of them lie around each handler, and none is the user's."""
-    return (
-        TICK not in frame.f_builtins
-        and str(frame.f_globals.get("__name__")).partition(".")[0] in NETWORK_PACKAGES
-    )
 
 
 class PackageSources(NamedTuple):
@@ -51,7 +31,7 @@ class PackageSources(NamedTuple):
 @cache
 def private_place(name: str) -> Path | None:
     """The folder in which the package or module lies; None where all servers may share it."""
-    if name in _CLIENTS:
+    if name in HTTP_CLIENTS:
         return None
     package = package_sources(name)
     if package is None or not any(_TOUCHES.search(file.read_bytes()) for file in package.files):

@@ -76,15 +76,21 @@ class Pauses:
         return draw
 
 
-class PausedTurn:
-    """What a thread is parked on that could run, but was stopped for a moment."""
+class Wait:
+    """Words for what a task is parked on when no object stands for it."""
 
-    def __init__(self, why: str) -> None:
-        self._why = why
+    __slots__ = ("text",)
+
+    def __init__(self, text: str) -> None:
+        self.text = text
 
     def __str__(self) -> str:
-        return f"its turn: {self._why}"
+        return self.text
 
 
-HELD_UP = PausedTurn("it was delayed for a moment")
+class PausedTurn(Wait):
+    """What a thread is parked on that could run, but was stopped for a moment."""
+
+
+HELD_UP = PausedTurn("its turn: it was delayed for a moment")
 """What a thread is parked on meanwhile."""

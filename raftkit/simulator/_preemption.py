@@ -36,7 +36,7 @@ _UNSAFE = frozenset({"<module>", "__del__"})
 A half-imported module is unusable, and a finalizer may run anywhere.
 """
 
-INTERRUPTED = PausedTurn("it was interrupted")
+INTERRUPTED = PausedTurn("its turn: it was interrupted")
 
 
 class Preemption:

@@ -14,7 +14,8 @@ import sys
 from functools import cache, lru_cache
 from pathlib import Path
 
-from raftkit.simulator._installed_packages import NETWORK_PACKAGES, package_sources
+from raftkit.simulator._installed_packages import package_sources
+from raftkit.simulator._network_packages import NETWORK_PACKAGES
 from raftkit.support.processes.own_work import own_work
 
 _DESCRIBES_OUTPUT = re.compile(

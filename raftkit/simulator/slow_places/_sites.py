@@ -8,7 +8,7 @@ from types import FrameType
 from typing import Any
 
 from raftkit.model.slow_places import PlaceKind
-from raftkit.simulator._installed_packages import is_in_network_package
+from raftkit.simulator._network_packages import is_in_network_package
 from raftkit.support.paths import is_harness_frame, is_stdlib_file
 
 Lines = tuple[tuple[str, int], ...]

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 from raftkit.model.slow_places import PlaceKind
 from raftkit.simulator._kernel import Task, TaskKilled
+from raftkit.simulator._pauses import Wait
 from raftkit.simulator.stdlib._locks import TIMEOUT_MAX, timeout_ns
 
 if TYPE_CHECKING:
@@ -48,12 +49,7 @@ class ExceptHookArgs:
         self.exc_type, self.exc_value, self.exc_traceback, self.thread = args
 
 
-class _EndOfProgram:
-    def __str__(self) -> str:
-        return "the end of the program"
-
-
-_END_OF_PROGRAM = _EndOfProgram()
+_END_OF_PROGRAM = Wait("the end of the program")
 
 
 def make_threading(space: "ModuleSpace") -> ModuleType:

@@ -7,13 +7,12 @@ from typing import Any
 
 import msgspec
 
-from raftkit.simulator import Task, TaskKilled
+from raftkit.simulator import Task, TaskKilled, Wait
 from raftkit.simulator.race import SyncPoint
 from raftkit.worlds.inline._answers import SHAPES, WrongShape
 from raftkit.worlds.inline._reports import report_out_of_shape, report_raised
 from raftkit.worlds.inline._server import Server
 from raftkit.worlds.inline._tracebacks import definition, safe_repr
-from raftkit.worlds.inline._waits import Wait
 from raftkit.worlds.messages import Answer, Snapshot
 
 _encode = msgspec.msgpack.Encoder().encode

@@ -7,9 +7,8 @@ from difflib import get_close_matches
 from typing import Any
 
 from raftkit.errors import ContractError
-from raftkit.simulator import ModuleSpace
+from raftkit.simulator import ModuleSpace, Wait
 from raftkit.worlds.inline._rpc_codec import Codec
-from raftkit.worlds.inline._waits import Wait
 
 LONGEST_NAME = 100
 """The length from which no similar name is suggested for a name."""

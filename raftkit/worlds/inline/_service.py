@@ -13,7 +13,7 @@ import msgspec
 
 from raftkit.contract import ApplyMsg, service_classes
 from raftkit.errors import ContractError
-from raftkit.simulator import Task
+from raftkit.simulator import Task, Wait
 from raftkit.worlds.inline._answers import is_int
 from raftkit.worlds.inline._calls import call_raft
 from raftkit.worlds.inline._command_text import CommandText
@@ -22,7 +22,6 @@ from raftkit.worlds.inline._handles import LocalApplyChannel
 from raftkit.worlds.inline._runtime import Runtime
 from raftkit.worlds.inline._server import Server
 from raftkit.worlds.inline._tracebacks import safe_repr
-from raftkit.worlds.inline._waits import Wait
 from raftkit.worlds.messages import ApplyMessage, ApplySeen, CreateServer, SnapshotSeen, StartSeen
 
 _encode = msgspec.msgpack.Encoder().encode

@@ -1,19 +1,7 @@
-"""How a thread or a coroutine of a server waits for the world."""
+"""How a coroutine of a server waits for the world."""
 
 from collections.abc import Callable
 from typing import Any
-
-
-class Wait:
-    """What a parked task waits for, with a description."""
-
-    __slots__ = ("text",)
-
-    def __init__(self, text: str) -> None:
-        self.text = text
-
-    def __str__(self) -> str:
-        return self.text
 
 
 def loop_future() -> tuple[Any, Callable[..., object]]:

@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Any
 from raftkit.contract import read_dotenv
 from raftkit.contract.app_adapter import HttpAnswer
 from raftkit.model import MS, SECOND
+from raftkit.simulator import Wait
 from raftkit.worlds.inline._calls import spawn
 from raftkit.worlds.inline._tracebacks import safe_repr
-from raftkit.worlds.inline._waits import Wait
 from raftkit.worlds.inline.app import _mistakes
 from raftkit.worlds.inline.app._client_programs import ClientProgram
 from raftkit.worlds.inline.app._network import GRPC, AppRequest

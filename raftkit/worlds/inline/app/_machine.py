@@ -4,11 +4,11 @@ from typing import NoReturn
 
 from raftkit.contract.app_adapter import AppAdapter
 from raftkit.errors import ContractError
+from raftkit.simulator import Wait
 from raftkit.support.paths import is_library_file
 from raftkit.worlds.inline._runtime import Runtime
 from raftkit.worlds.inline._server import Server
 from raftkit.worlds.inline._tracebacks import presentable, stack_of
-from raftkit.worlds.inline._waits import Wait
 from raftkit.worlds.messages import AppWarning, SetUpMistake
 
 _RUN_ENDS = Wait("the end of the run")

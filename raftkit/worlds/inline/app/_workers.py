@@ -2,10 +2,9 @@
 
 from collections import deque
 
-from raftkit.simulator import Task
+from raftkit.simulator import Task, Wait
 from raftkit.simulator.race import SyncPoint
 from raftkit.worlds.inline._server import Server
-from raftkit.worlds.inline._waits import Wait
 
 
 class Workers:

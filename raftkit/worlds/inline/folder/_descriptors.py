@@ -8,8 +8,7 @@ from typing import Any
 from weakref import WeakValueDictionary
 
 from raftkit.model.files import CallSite, FolderOperation, is_folder
-from raftkit.simulator import Task
-from raftkit.worlds.inline._waits import Wait
+from raftkit.simulator import Task, Wait
 from raftkit.worlds.inline.folder._file_system import Elsewhere, FileSystem, fail
 
 FIRST_DESCRIPTOR = 1 << 30
