@@ -55,19 +55,41 @@ def _fate_of_write(run: ServiceRun, failure: Failure, operations: dict[int, Cler
 
 
 def _facts_of_reads(run: ServiceRun, reads: Iterable[tuple[Job, Iterable[str]]]) -> list[FieldFact]:
-    """Return a fact for each path that these jobs have read: first the elements of tables, and last the background."""
-    # A table that handlers fill is one of waiters. It says how an answer travels, and not what it is.
-    of_handlers = {pattern_of(path) for job in run.handlers.values() for path in job.changed}
-    facts: dict[str, FieldFact] = {}
+    """Return the last change of each field that some jobs have read, the most telling first.
+
+    Args:
+        reads: Each job, with the paths that it has read, such as ``values["x"]``. Earlier paths are preferred.
+    """
+    waiter_patterns = _patterns_changed_by_handlers(run)
+    facts_by_name: dict[str, FieldFact] = {}
     for job, paths in reads:
-        on_the_way = {outer for path in job.reads for outer in outer_paths(path)}
+        # To read `shards[3].State`, a job also reads `shards` and `shards[3]`. Those only lead to the value.
+        containers = {outer for path in job.reads for outer in outer_paths(path)}
         for path in paths:
-            if path in on_the_way or len(facts) >= MOST_CANDIDATES:
+            if len(facts_by_name) >= MOST_CANDIDATES:
+                break
+            if path in containers:
                 continue
-            is_waiter = any(pattern_of(each) in of_handlers for each in (path, path.partition("[")[0]))
-            if fact := _find_fact(run, job, path):
-                facts.setdefault(fact.name, replace(fact, is_background=fact.is_background or is_waiter))
-    return sorted(facts.values(), key=lambda each: (each.is_background, "[" not in each.name))
+            fact = _find_fact(run, job, path)
+            if fact is None:
+                continue
+            # A table that handlers fill is one of waiters. It says how an answer travels, and not what it is.
+            table = path.partition("[")[0]
+            if pattern_of(path) in waiter_patterns or pattern_of(table) in waiter_patterns:
+                fact = replace(fact, is_background=True)
+            facts_by_name.setdefault(fact.name, fact)  # of two reads of one field, the preferred one counts
+    return sorted(facts_by_name.values(), key=_rank)
+
+
+def _patterns_changed_by_handlers(run: ServiceRun) -> set[str]:
+    """Return the paths that handlers of requests change, without their keys: ``waiters[]`` for ``waiters[7]``."""
+    return {pattern_of(path) for job in run.handlers.values() for path in job.changed}
+
+
+def _rank(fact: FieldFact) -> tuple[bool, bool]:
+    """Sort the background last. Otherwise an element of a table comes first, since it is about one key or one clerk."""
+    is_element = "[" in fact.name
+    return fact.is_background, not is_element
 
 
 def _updated_first(job: Job) -> list[str]:
