@@ -7,7 +7,7 @@ from typing import Any
 import msgspec
 
 from raftkit.simulator import NEVER
-from raftkit.worlds import (
+from raftkit.worlds.messages import (
     Answer,
     ApplyMessage,
     CreateServer,

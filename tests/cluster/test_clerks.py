@@ -15,7 +15,7 @@ from raftkit.contract import DataModel
 from raftkit.errors import RunFailed
 from raftkit.model import MS, SECOND, Failure
 from raftkit.trace import Applied, Event, OperationCalled, Restored, SnapshotTaken, Started, Trace
-from raftkit.worlds import Answer, ApplySeen, Invoke, Role, SnapshotSeen, StartSeen, ToWorld
+from raftkit.worlds.messages import Answer, ApplySeen, Invoke, Role, SnapshotSeen, StartSeen, ToWorld
 
 WAITS = object()
 

@@ -5,7 +5,7 @@ import pytest
 
 from raftkit.errors import RunFailed
 from raftkit.model import MS, SECOND, Verdict
-from raftkit.worlds import ApplyMessage, LogLine, RpcRequest, SaveDone
+from raftkit.worlds.messages import ApplyMessage, LogLine, RpcRequest, SaveDone
 
 encode = msgspec.msgpack.encode
 

@@ -7,7 +7,7 @@ from raftkit.cluster.raft_group._missing_index import MissingIndex
 from raftkit.errors import RunFailed
 from raftkit.model import MS
 from raftkit.model.evidence import LateIndex
-from raftkit.worlds import ApplyMessage, Idle
+from raftkit.worlds.messages import ApplyMessage, Idle
 
 
 def command(index: int, server: int = 0) -> ApplyMessage:

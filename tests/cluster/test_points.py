@@ -5,7 +5,7 @@ import pytest
 
 from raftkit.cluster import CrashPoint
 from raftkit.model import MS
-from raftkit.worlds import FreezeServer, RpcReply, RpcRequest, ThawServer
+from raftkit.worlds.messages import FreezeServer, RpcReply, RpcRequest, ThawServer
 
 encode = msgspec.msgpack.encode
 

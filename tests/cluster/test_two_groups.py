@@ -12,7 +12,7 @@ from raftkit.model import MS, SECOND, Quorum, RunMode
 from raftkit.runner.judging.oracle_runner import OracleRunner
 from raftkit.suite import load_suite
 from raftkit.trace import Trace
-from raftkit.worlds import RpcReply, RpcRequest
+from raftkit.worlds.messages import RpcReply, RpcRequest
 
 SUITE = """
 part: groups

@@ -11,8 +11,7 @@ from raftkit.course.testers import TESTER_2018, TESTER_2021, TESTER_2022, TESTER
 from raftkit.errors import RunFailed
 from raftkit.model import MS, SECOND, BeyondCourse
 from raftkit.trace import Applied, Restored, SnapshotApplied
-from raftkit.worlds import ApplyMessage, ApplySeen
-from raftkit.worlds.messages import LateApply
+from raftkit.worlds.messages import ApplyMessage, ApplySeen, LateApply
 
 
 def use_services(lab, group=RaftGroup, **options):

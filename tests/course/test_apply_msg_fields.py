@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftkit.contract import apply_msg_fields
+from raftkit.course.go.text import apply_msg_fields
 
 
 @pytest.mark.parametrize(

@@ -14,8 +14,8 @@ from raftkit.model import SECOND, USUAL_MODE, DiskModel, Limits, Result
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.request import RunRequest
 from raftkit.support.paths import impls_dir, suites_dir
-from raftkit.worlds import CreateServer
 from raftkit.worlds.inline import InlineWorld
+from raftkit.worlds.messages import CreateServer
 
 ADAPTER = """
 import io, mmap, os, pathlib, shutil, sqlite3, struct, tempfile, threading, time

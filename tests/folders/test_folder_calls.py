@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from raftkit.worlds import FolderChanged, LogLine, ServerRaised
+from raftkit.worlds.messages import FolderChanged, LogLine, ServerRaised
 
 pytestmark = pytest.mark.filterwarnings("ignore::ResourceWarning")  # a server ends with open connections
 Run = Callable[[str], list[Any]]
@@ -188,7 +188,7 @@ def test_python_can_exit_with_a_connection_of_a_crashed_server(outputs_of: Run, 
     outputs_of("self.db = sqlite3.connect('db'); self.db.execute('CREATE TABLE t (v)')")
     code = f"""
         from raftkit.contract import locate
-        from raftkit.worlds import CreateServer
+        from raftkit.worlds.messages import CreateServer
         from raftkit.worlds.inline import InlineWorld
         world = InlineWorld(locate({str(tmp_path / "raft.py")!r}), "1")
         world.send(CreateServer(1, 0, 1, 1, b"", b""))

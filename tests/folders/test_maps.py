@@ -5,7 +5,7 @@ import random
 import pytest
 
 from raftkit.model.files import FolderContents, FolderImage
-from raftkit.worlds import FolderChanged, LogLine, ServerRaised
+from raftkit.worlds.messages import FolderChanged, LogLine, ServerRaised
 
 MAP = "f = open('m', 'w+b'); f.truncate(64); m = mmap.mmap(f.fileno(), 0)\n"
 STORES = (

@@ -6,7 +6,7 @@ from random import Random
 
 import pytest
 
-from raftkit.worlds import FolderChanged, LogLine, ServerRaised
+from raftkit.worlds.messages import FolderChanged, LogLine, ServerRaised
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the real folder must be one of Linux")
 STEPS = 400

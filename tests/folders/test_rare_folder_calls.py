@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftkit.worlds import FolderChanged, LogLine, ServerRaised
+from raftkit.worlds.messages import FolderChanged, LogLine, ServerRaised
 
 CALLS = {
     "free space": ("""

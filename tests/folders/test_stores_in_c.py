@@ -7,7 +7,7 @@ from types import ModuleType
 
 import pytest
 
-from raftkit.worlds import LogLine, ServerRaised
+from raftkit.worlds.messages import LogLine, ServerRaised
 
 
 def raised(outputs):

@@ -301,8 +301,8 @@ def start(self, command):
 def test_a_world_tells_the_harness_once_with_the_line(tmp_path: Path) -> None:
     """``try: ... except OSError: pass`` hides nothing: the run has failed, by this line."""
     from raftkit.contract import locate
-    from raftkit.worlds import CreateServer, ServerRaised, Start
     from raftkit.worlds.inline import InlineWorld
+    from raftkit.worlds.messages import CreateServer, ServerRaised, Start
 
     source = "class Raft:\n    def __init__(self, *args): pass\n    def get_state(self): return 1, False\n    def kill(self): pass\n"
     text = f"PATH = {str(tmp_path / 'there')!r}\n{source}{textwrap.indent(HIDES_IT, '    ')}"

@@ -10,7 +10,8 @@ import pytest
 
 from raftkit.contract import locate
 from raftkit.model import Instrumentation
-from raftkit.worlds import (
+from raftkit.worlds.inline import InlineWorld
+from raftkit.worlds.messages import (
     Answer,
     CreateServer,
     DeliverReply,
@@ -22,7 +23,6 @@ from raftkit.worlds import (
     ServerRaised,
     Start,
 )
-from raftkit.worlds.inline import InlineWorld
 
 FAR_NS = 1 << 50
 SECOND_NS = 1_000_000_000

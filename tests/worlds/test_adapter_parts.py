@@ -8,7 +8,7 @@ import pytest
 from raftkit.contract import check_interface
 from raftkit.errors import ContractError
 from raftkit.model import ChangeRule, OptionalParts
-from raftkit.worlds import Answer, CreateServer, Declared, Invoke
+from raftkit.worlds.messages import Answer, CreateServer, Declared, Invoke
 
 SECOND_NS = 1_000_000_000
 ADAPTER = """

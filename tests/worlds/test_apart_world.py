@@ -6,7 +6,8 @@ from typing import Any
 import pytest
 
 from raftkit.simulator import NEVER
-from raftkit.worlds import (
+from raftkit.worlds import PerServerWorld
+from raftkit.worlds.messages import (
     CreateServer,
     DeliverReply,
     DeliverRequest,
@@ -14,7 +15,6 @@ from raftkit.worlds import (
     Idle,
     KillServer,
     LogLine,
-    PerServerWorld,
     RpcRequest,
     TakeApply,
 )

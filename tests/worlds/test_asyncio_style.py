@@ -11,7 +11,7 @@ import pytest
 from raftkit.model import SECOND, Limits, Result, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
-from raftkit.worlds import (
+from raftkit.worlds.messages import (
     Answer,
     ApplyMessage,
     DeliverRequest,
@@ -109,7 +109,7 @@ def test_handlers_and_calls(hand: Any) -> None:
 
 
 def _get_state(world: Any) -> Any:
-    from raftkit.worlds import GetState
+    from raftkit.worlds.messages import GetState
 
     return GetState(world.call(), 0)
 

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from raftkit.worlds import Snapshot, TakeApply
+from raftkit.worlds.messages import Snapshot, TakeApply
 
 SECOND_NS = 1_000_000_000
 

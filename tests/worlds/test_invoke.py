@@ -4,7 +4,7 @@ import msgspec
 import pytest
 
 from raftkit.model import ChangeRule, OptionalParts
-from raftkit.worlds import Answer, CreateServer, Declared, Invoke
+from raftkit.worlds.messages import Answer, CreateServer, Declared, Invoke
 from raftkit.worlds.sandbox._messages import Advanced
 from raftkit.worlds.sandbox._output_validation import InvalidOutput, OutputValidator
 

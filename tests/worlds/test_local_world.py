@@ -8,7 +8,8 @@ import msgspec
 import pytest
 
 from raftkit.simulator import NEVER
-from raftkit.worlds import (
+from raftkit.worlds.inline import STEP_NS
+from raftkit.worlds.messages import (
     Answer,
     ApplyMessage,
     CreateServer,
@@ -22,7 +23,6 @@ from raftkit.worlds import (
     Snapshot,
     TakeApply,
 )
-from raftkit.worlds.inline import STEP_NS
 
 SECOND_NS = 1_000_000_000
 unpack = msgspec.msgpack.decode

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from raftkit.worlds import GrownList, RpcRequest
+from raftkit.worlds.messages import GrownList, RpcRequest
 
 ARGS = """
 from dataclasses import dataclass

@@ -7,9 +7,21 @@ import msgspec
 import pytest
 
 from raftkit.errors import ContractError
-from raftkit.worlds import Answer, CreateServer, DeliverRequest, Invoke, RpcReply, RpcRequest
 from raftkit.worlds.inline import check_implementation
-from raftkit.worlds.messages import ApplyMessage, ApplySeen, Role, SaveDone, SnapshotSeen, StartSeen
+from raftkit.worlds.messages import (
+    Answer,
+    ApplyMessage,
+    ApplySeen,
+    CreateServer,
+    DeliverRequest,
+    Invoke,
+    Role,
+    RpcReply,
+    RpcRequest,
+    SaveDone,
+    SnapshotSeen,
+    StartSeen,
+)
 from raftkit.worlds.sandbox._messages import Advanced
 from raftkit.worlds.sandbox._output_validation import InvalidOutput, OutputValidator
 

@@ -9,7 +9,7 @@ import pytest
 from raftkit.model import Limits, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
-from raftkit.worlds import Snapshot, TakeApply
+from raftkit.worlds.messages import Snapshot, TakeApply
 
 SECOND_NS = 1_000_000_000
 ASYNC = "import asyncio\n"

@@ -6,7 +6,7 @@ import msgspec
 import pytest
 
 from raftkit.model import Instrumentation
-from raftkit.worlds import Snapshot, Start, TakeApply
+from raftkit.worlds.messages import Snapshot, Start, TakeApply
 
 RACE = Instrumentation.RACE
 

@@ -3,8 +3,8 @@
 import pytest
 
 from raftkit.contract import locate
-from raftkit.worlds import CreateServer, LogLine, SetClock
 from raftkit.worlds.inline import InlineWorld
+from raftkit.worlds.messages import CreateServer, LogLine, SetClock
 
 SECOND = 1_000_000_000
 THREADS = """

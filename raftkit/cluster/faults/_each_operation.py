@@ -24,7 +24,7 @@ from raftkit.cluster.faults._rare_events import Kind, kind_of_save
 from raftkit.cluster.faults._server_faults import restart_and_connect
 from raftkit.model import MS
 from raftkit.model.evidence import SaveCrash
-from raftkit.worlds import SaveDone
+from raftkit.worlds.messages import SaveDone
 
 DOWN_NS = 1 * MS
 """Short, so that the leader asks the server for what it has promised before a snapshot replaces that."""

@@ -35,7 +35,7 @@ from raftkit.trace import (
 )
 from raftkit.trace.calls import outline_of, read_request
 from raftkit.trace.messages import kind_of
-from raftkit.worlds import FolderChanged, RpcReply, RpcRequest, SaveDone
+from raftkit.worlds.messages import FolderChanged, RpcReply, RpcRequest, SaveDone
 
 CHANCE = 0.15
 """To choose a rare event. With 1, the first of several rare events in a row would hide the others."""

@@ -11,7 +11,7 @@ import msgspec
 from raftkit.errors import RunFailed
 from raftkit.model import LATE_INDEX_NS
 from raftkit.model.evidence import LateIndex
-from raftkit.worlds import ApplyMessage, TakeApply, World
+from raftkit.worlds.messages import ApplyMessage, TakeApply, World
 
 
 class MissingIndex(msgspec.Struct, frozen=True):

@@ -15,7 +15,7 @@ from raftkit.course.testers import ApplyFault
 from raftkit.errors import RunFailed
 from raftkit.oracles.shared.applied_in_order import check_snapshot
 from raftkit.trace import Applied, Restored, SnapshotApplied, SnapshotTaken, Started, decode_for_display
-from raftkit.worlds import ApplySeen, SnapshotSeen, StartSeen
+from raftkit.worlds.messages import ApplySeen, SnapshotSeen, StartSeen
 
 
 class ObservedGroup(RaftGroup):

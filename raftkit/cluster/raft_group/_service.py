@@ -23,7 +23,7 @@ from raftkit.errors import RunFailed
 from raftkit.model import MS, BeyondCourse, Remark
 from raftkit.oracles.shared.applied_in_order import old_snapshot
 from raftkit.trace import Applied, Restored, SnapshotApplied, SnapshotTaken
-from raftkit.worlds import ApplyMessage, Snapshot, TakeApply
+from raftkit.worlds.messages import ApplyMessage, Snapshot, TakeApply
 
 STAGGER = 3
 """Indexes by which the snapshots of neighbours lie apart, where they do; it shares no factor with ten."""

@@ -8,7 +8,7 @@ import pytest
 from raftkit.errors import RunFailed
 from raftkit.model import Limits
 from raftkit.runner.child.watchdog import Watchdog
-from raftkit.worlds import CreateServer, LogLine
+from raftkit.worlds.messages import CreateServer, LogLine
 from raftkit.worlds.program import LockedProgram, ProgramWorld
 from raftkit.worlds.sandbox import Level, isolation_here
 

@@ -15,7 +15,7 @@ from raftkit.report.failure.short_failure import in_short
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner.child.watchdog import Watchdog
 from raftkit.support.processes.crash_output import CrashOutput
-from raftkit.worlds import (
+from raftkit.worlds.messages import (
     Answer,
     ApplyMessage,
     CreateServer,

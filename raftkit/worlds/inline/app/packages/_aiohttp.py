@@ -2,17 +2,15 @@
 
 import asyncio
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import aiohttp
 from aiohttp import client, client_reqrep, connector, web, web_protocol, web_runner
 
 from raftkit.worlds.inline.app import _http, _mistakes
 from raftkit.worlds.inline.app._network import AppCall, AppRequest, Listener, SendReply, Served
+from raftkit.worlds.inline.app._server import AppServer
 from raftkit.worlds.inline.app.packages.seams import replaces, use_servers_module
-
-if TYPE_CHECKING:
-    from raftkit.worlds.inline.app._server import AppServer
 
 
 def _make_task(coroutine: Any, *, loop: Any, eager_start: bool = False) -> Any:
@@ -59,7 +57,7 @@ class _Transport(asyncio.Transport):
 
 
 @replaces(aiohttp.TCPConnector, "_create_connection")
-async def _connect(server: "AppServer", self: Any, request: Any, traces: Any, timeout: Any) -> Any:
+async def _connect(server: AppServer, self: Any, request: Any, traces: Any, timeout: Any) -> Any:
     if request.is_ssl() or "upgrade" in request.headers:
         server.refuse(_mistakes.unsupported("TLS" if request.is_ssl() else "a WebSocket"))
     protocol, waiting = self._factory(), list[asyncio.Task[None]]()
@@ -93,7 +91,7 @@ async def _connect(server: "AppServer", self: Any, request: Any, traces: Any, ti
 
 
 @replaces(web.TCPSite, "start")
-async def _listen(server: "AppServer", site: Any) -> None:
+async def _listen(server: AppServer, site: Any) -> None:
     loop = asyncio.get_running_loop()
 
     async def serve(request: AppRequest, send_reply: SendReply) -> Served:
@@ -116,17 +114,17 @@ async def _listen(server: "AppServer", site: Any) -> None:
 
 
 @replaces(web.TCPSite, "stop")
-async def _stop_listening(server: "AppServer", site: Any) -> None:
+async def _stop_listening(server: AppServer, site: Any) -> None:
     site._runner._unreg_site(site)
     server.network.listeners.pop(int(site._port), None)
 
 
 @replaces(web, "run_app")
-def _run_without_banner(server: "AppServer", app: Any, **options: Any) -> None:
+def _run_without_banner(server: AppServer, app: Any, **options: Any) -> None:
     _run_app(app, **options | {"print": None, "access_log": None})
 
 
 @replaces(web_protocol.RequestHandler, "log_exception")
-def _note_exception(server: "AppServer", *_: Any, exc_info: object = None, **__: Any) -> None:
+def _note_exception(server: AppServer, *_: Any, exc_info: object = None, **__: Any) -> None:
     if isinstance(exc_info, Exception):
         server.on_handler_error(exc_info)

@@ -3,7 +3,7 @@
 import io
 import sys
 from contextlib import nullcontext
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from urllib.parse import unquote
 
 import flask.cli
@@ -13,18 +13,16 @@ from werkzeug.test import run_wsgi_app
 
 from raftkit.worlds.inline.app import _http
 from raftkit.worlds.inline.app._network import AppRequest, Listener, SendReply, Served
+from raftkit.worlds.inline.app._server import AppServer
 from raftkit.worlds.inline.app._workers import Workers
 from raftkit.worlds.inline.app.packages.seams import replaces, turn_off
-
-if TYPE_CHECKING:
-    from raftkit.worlds.inline.app._server import AppServer
 
 turn_off(flask.cli, "show_server_banner")
 _real_load_dotenv = flask.cli.load_dotenv
 
 
 @replaces(flask.cli, "load_dotenv")
-def _load_dotenv(server: "AppServer", *args: Any, **options: Any) -> Any:
+def _load_dotenv(server: AppServer, *args: Any, **options: Any) -> Any:
     """Load ``.env`` only if the app itself asks for that.
 
     ``app.run()`` loads it whenever python-dotenv is installed, and raftkit installs that package for its own use.
@@ -36,7 +34,7 @@ def _load_dotenv(server: "AppServer", *args: Any, **options: Any) -> Any:
 @replaces(werkzeug.serving, "make_server")
 class _WsgiServer:
     def __init__(
-        self, server: "AppServer", host: str, port: int, app: Any, threaded: bool = False, **_: Any
+        self, server: AppServer, host: str, port: int, app: Any, threaded: bool = False, **_: Any
     ) -> None:
         self._server, self._app, self.port = server, app, port
         self._workers = nullcontext() if threaded else Workers(server, 1)
@@ -88,7 +86,7 @@ class _WsgiServer:
 
 @replaces(werkzeug, "run_simple")
 @replaces(werkzeug.serving, "run_simple")
-def _run_simple(server: "AppServer", hostname: str, port: int, application: Any, **options: Any) -> None:
+def _run_simple(server: AppServer, hostname: str, port: int, application: Any, **options: Any) -> None:
     if options.get("use_reloader"):
         server.warn(
             "Flask's reloader, which debug=True turns on, runs the program twice, and raftkit only once. A timer that "
@@ -98,10 +96,10 @@ def _run_simple(server: "AppServer", hostname: str, port: int, application: Any,
 
 
 @replaces(flask.Flask, "log_exception")
-def _note_exception(server: "AppServer", app: Any, exc_info: Any) -> None:
+def _note_exception(server: AppServer, app: Any, exc_info: Any) -> None:
     server.on_handler_error(exc_info[1])
 
 
 @replaces(flask.sansio.app, "create_logger")
-def _servers_logger(server: "AppServer", app: Any) -> Any:
+def _servers_logger(server: AppServer, app: Any) -> Any:
     return server.space.import_module("logging").getLogger(app.name)

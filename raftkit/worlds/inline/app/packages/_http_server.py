@@ -10,16 +10,14 @@ import sys
 from collections.abc import Callable
 from contextlib import nullcontext
 from http.server import BaseHTTPRequestHandler, HTTPServer
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from raftkit.worlds.inline.app import _http, _mistakes
 from raftkit.worlds.inline.app._network import AppRequest, Listener, SendReply, Served
+from raftkit.worlds.inline.app._server import AppServer
 from raftkit.worlds.inline.app._workers import Workers
 from raftkit.worlds.inline.app.packages.seams import replaces, turn_off, use_servers_module
 from raftkit.worlds.inline.app.sockets import SocketSelector, resolve_host
-
-if TYPE_CHECKING:
-    from raftkit.worlds.inline.app._server import AppServer
 
 _construct_plain = socketserver.TCPServer.__init__
 use_servers_module(socketserver, "socket")
@@ -63,7 +61,7 @@ class _ServerSocket:
     settimeout = setsockopt = close
 
 
-def _speaks_http(server: "AppServer", self: Any, handler: Any) -> bool:
+def _speaks_http(server: AppServer, self: Any, handler: Any) -> bool:
     if isinstance(self, HTTPServer):
         return True
     if isinstance(handler := getattr(handler, "func", handler), type):
@@ -79,7 +77,7 @@ def _replaces_for_http(owner: type, name: str) -> Callable[[Callable[..., None]]
     real = getattr(owner, name)
 
     def install(replacement: Callable[..., None]) -> object:
-        def either(server: "AppServer", self: Any, *args: Any, **options: Any) -> None:
+        def either(server: AppServer, self: Any, *args: Any, **options: Any) -> None:
             if isinstance(self.socket, _ServerSocket):
                 replacement(server, self, *args, **options)
                 return
@@ -97,14 +95,14 @@ for _name in ("server_bind", "server_activate", "server_close"):
 
 
 @replaces(socketserver.BaseServer, "handle_error")
-def _note_exception(server: "AppServer", *_: Any) -> None:
+def _note_exception(server: AppServer, *_: Any) -> None:
     if (error := sys.exception()) is not None:
         server.on_handler_error(error)
 
 
 @replaces(socketserver.TCPServer, "__init__")
 def _construct(
-    server: "AppServer", self: Any, server_address: Any, RequestHandlerClass: Any, *args: Any, **options: Any
+    server: AppServer, self: Any, server_address: Any, RequestHandlerClass: Any, *args: Any, **options: Any
 ) -> None:
     if not _speaks_http(server, self, RequestHandlerClass):
         _construct_plain(self, server_address, RequestHandlerClass, *args, **options)
@@ -117,7 +115,7 @@ def _construct(
 
 
 @_replaces_for_http(socketserver.BaseServer, "serve_forever")
-def _serve_forever(server: "AppServer", self: Any, *_: Any, **__: Any) -> None:
+def _serve_forever(server: AppServer, self: Any, *_: Any, **__: Any) -> None:
     workers = nullcontext() if isinstance(self, socketserver.ThreadingMixIn) else Workers(server, 1)
 
     def serve(request: AppRequest, send_reply: SendReply) -> Served:
@@ -139,11 +137,11 @@ def _serve_forever(server: "AppServer", self: Any, *_: Any, **__: Any) -> None:
 
 
 @_replaces_for_http(socketserver.BaseServer, "shutdown")
-def _shutdown(server: "AppServer", self: Any) -> None:
+def _shutdown(server: AppServer, self: Any) -> None:
     server.network.listeners.pop(self.server_port, None)
     self._raftkit_stopped.set()
 
 
 @_replaces_for_http(socketserver.BaseServer, "handle_request")
-def _handle_request(server: "AppServer", self: Any) -> None:
+def _handle_request(server: AppServer, self: Any) -> None:
     server.refuse(_mistakes.unsupported("handle_request() in place of serve_forever()"))

@@ -1,6 +1,6 @@
 """requests: it and urllib3 run as they are, with their retries, on a socket in memory."""
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import requests.sessions
 import urllib3.connection
@@ -9,11 +9,9 @@ import urllib3.util.timeout
 from urllib3.exceptions import ConnectTimeoutError, NewConnectionError
 
 from raftkit.model import SECOND
+from raftkit.worlds.inline.app._server import AppServer
 from raftkit.worlds.inline.app.packages._http_client import ClientSocket, refuse_tls
 from raftkit.worlds.inline.app.packages.seams import replaces, turn_off, use_servers_module
-
-if TYPE_CHECKING:
-    from raftkit.worlds.inline.app._server import AppServer
 
 use_servers_module(urllib3.util.retry, "time")
 use_servers_module(urllib3.util.timeout, "time")
@@ -26,7 +24,7 @@ turn_off(requests.sessions, "get_netrc_auth")  # it would read the real home fol
 
 
 @replaces(urllib3.connection.HTTPConnection, "_new_conn")
-def _connect(server: "AppServer", connection: Any) -> ClientSocket:
+def _connect(server: AppServer, connection: Any) -> ClientSocket:
     timeout = connection.timeout
 
     def connect_error(error: OSError) -> Any:
@@ -45,5 +43,5 @@ def _no_proxies(*_: object, **__: object) -> dict[str, str]:
 
 
 @replaces(requests.sessions, "preferred_clock")
-def _clock(server: "AppServer") -> float:
+def _clock(server: AppServer) -> float:
     return server.space.clock_ns() / SECOND

@@ -4,20 +4,18 @@ import asyncio
 from collections.abc import Callable
 from contextvars import copy_context
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import anyio.to_thread
 
 from raftkit.worlds.inline._waits import loop_future
+from raftkit.worlds.inline.app._server import AppServer
 from raftkit.worlds.inline.app.packages.seams import replaces
-
-if TYPE_CHECKING:
-    from raftkit.worlds.inline.app._server import AppServer
 
 
 @replaces(anyio.to_thread, "run_sync")
 async def _run_in_thread(
-    server: "AppServer", function: Callable[..., Any], *args: Any, limiter: Any = None, **_: Any
+    server: AppServer, function: Callable[..., Any], *args: Any, limiter: Any = None, **_: Any
 ) -> Any:
     ended, finish = loop_future()
     call, task = partial(copy_context().run, function, *args), asyncio.current_task()

@@ -3,7 +3,7 @@
 import asyncio
 import importlib
 import inspect
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from urllib.parse import unquote
 
 import uvicorn
@@ -11,10 +11,8 @@ import uvicorn.importer
 
 from raftkit.worlds.inline.app import _http, _mistakes
 from raftkit.worlds.inline.app._network import AppRequest, Listener, SendReply, Served
+from raftkit.worlds.inline.app._server import AppServer
 from raftkit.worlds.inline.app.packages.seams import replaces, turn_off, use_servers_module
-
-if TYPE_CHECKING:
-    from raftkit.worlds.inline.app._server import AppServer
 
 EXIT_LOOK_SECONDS = 1.0
 _ASGI = {"version": "3.0", "spec_version": "2.3"}
@@ -25,7 +23,7 @@ turn_off(uvicorn.Config, "configure_logging")
 
 @replaces(uvicorn, "run")
 @replaces(importlib.import_module("uvicorn.main"), "run")
-def _run_app(server: "AppServer", app: Any, *, app_dir: str | None = None, **options: Any) -> None:
+def _run_app(server: AppServer, app: Any, *, app_dir: str | None = None, **options: Any) -> None:
     if (options.get("workers") or 1) > 1:
         server.refuse(_mistakes.unsupported("several worker processes of uvicorn"))
     if app_dir:
@@ -34,12 +32,12 @@ def _run_app(server: "AppServer", app: Any, *, app_dir: str | None = None, **opt
 
 
 @replaces(uvicorn.Server, "run")
-def _run(server: "AppServer", self: Any, sockets: Any = None) -> None:
+def _run(server: AppServer, self: Any, sockets: Any = None) -> None:
     server.space.import_module("asyncio").run(self.serve())
 
 
 @replaces(uvicorn.Server, "serve")
-async def _serve(server: "AppServer", self: Any, sockets: Any = None) -> None:
+async def _serve(server: AppServer, self: Any, sockets: Any = None) -> None:
     config = self.config
     app = uvicorn.importer.import_from_string(config.app)
     is_factory = config.factory or (inspect.isfunction(app) and not inspect.iscoroutinefunction(app))
@@ -52,7 +50,7 @@ async def _serve(server: "AppServer", self: Any, sockets: Any = None) -> None:
 
 
 class _AsgiServer:
-    def __init__(self, server: "AppServer", app: Any, config: Any) -> None:
+    def __init__(self, server: AppServer, app: Any, config: Any) -> None:
         self._server, self._app, self._config = server, app, config
         self._loop = asyncio.get_running_loop()
         self._state: dict[str, Any] = {}
