@@ -4,22 +4,18 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from raftkit.contract import Location
-from raftkit.simulator import Kernel, Task
+from raftkit.simulator import Task
 from raftkit.worlds.inline._incarnation import Incarnation
 from raftkit.worlds.inline.recorder._field_hooks import FieldHooks
 from raftkit.worlds.inline.recorder._fields import ClassLayout
 from raftkit.worlds.inline.recorder._hooks import ENTER
 from raftkit.worlds.inline.recorder._recorder import NO_THREAD, Recorder
-from raftkit.worlds.inline.recorder._sources import SourceCompiler
 
 
 class FieldRecorder(Recorder):
     """Leaves out statements, locks, caught errors and blocked event loops."""
 
-    def __init__(self, kernel: Kernel, locks: Any, location: Location) -> None:
-        super().__init__(kernel, locks, location)
-        self.sources = SourceCompiler(location, hooks=FieldHooks)
+    _hooks = FieldHooks
 
     def _follow(self, server: Incarnation, layout_of: Callable[[type], ClassLayout]) -> None:
         server.space.on_spawn = partial(self._on_spawn, server)

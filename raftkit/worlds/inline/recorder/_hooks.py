@@ -73,9 +73,7 @@ def compile_recorded(
 class Hooks(ast.NodeTransformer):
     """Reads the statements as they are written, and later adds the calls to the instrumented tree."""
 
-    def __init__(
-        self, statements: list[SourceStatement], first_site: int, in_module: Container[str] = ()
-    ) -> None:
+    def __init__(self, statements: list[SourceStatement], first_site: int, in_module: Container[str]) -> None:
         self._sites = {each.node: site for site, each in enumerate(statements, first_site)}
         self._operands = {
             operand: text

@@ -35,7 +35,7 @@ from raftkit.worlds.inline._incarnation import Incarnation
 from raftkit.worlds.inline._tracebacks import first_in_group, presentable, type_name
 from raftkit.worlds.inline.recorder._blocking import find_blocking_call
 from raftkit.worlds.inline.recorder._fields import UNRECORDED, ClassLayout, FieldScanner, scalar
-from raftkit.worlds.inline.recorder._hooks import ENTER
+from raftkit.worlds.inline.recorder._hooks import ENTER, Hooks
 from raftkit.worlds.inline.recorder._own_classes import layout_of
 from raftkit.worlds.inline.recorder._sources import SourceCompiler
 from raftkit.worlds.messages import (
@@ -210,8 +210,10 @@ class Recorder:
         outermost: The last call at depth 1 that has run a statement.
     """
 
+    _hooks: type[Hooks] = Hooks
+
     def __init__(self, kernel: Kernel, locks: Any, location: Location) -> None:
-        self.sources = SourceCompiler(location)
+        self.sources = SourceCompiler(location, self._hooks)
         self.thread = NO_THREAD
         self.statements: dict[int, Ran] = {}
         self.outermost: RecordedCall | None = None

@@ -5,24 +5,20 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from raftkit.contract import Location
 from raftkit.field_rules.recording.records import Changed, PathRead, Took
-from raftkit.simulator import Kernel
 from raftkit.worlds.inline._incarnation import Incarnation
 from raftkit.worlds.inline.recorder._fields import ClassLayout
 from raftkit.worlds.inline.recorder._hooks import ENTER
 from raftkit.worlds.inline.recorder._recorder import Recorder
 from raftkit.worlds.inline.recorder._service_data import ServiceData
-from raftkit.worlds.inline.recorder._sources import SourceCompiler
+from raftkit.worlds.inline.recorder._service_hooks import ServiceHooks
 from raftkit.worlds.messages import ApplySeen
 
 
 class ServiceRecorder(Recorder):
     """Records the services of a world, and not their Rafts."""
 
-    def __init__(self, kernel: Kernel, locks: Any, location: Location) -> None:
-        super().__init__(kernel, locks, location)
-        self.sources = SourceCompiler(location, records_service=True)
+    _hooks = ServiceHooks
 
     def _follow(self, server: Incarnation, layout_of: Callable[[type], ClassLayout]) -> None:
         server.space.builtins[ENTER] = partial(

@@ -7,31 +7,18 @@ key in values        c.first(key) in c.container(values)
 """
 
 import ast
-from collections.abc import Iterator
-from functools import lru_cache
-from types import CodeType
+from collections.abc import Container, Iterator
 from typing import Any
 
-from raftkit.model import Instrumentation
-from raftkit.simulator import instrumented
-from raftkit.worlds.inline.recorder._hooks import MODULES_KEPT, OWN_SCOPES, Hooks, hook_call
-from raftkit.worlds.inline.recorder._sites import SourceStatement, find_statements
+from raftkit.worlds.inline.recorder._hooks import OWN_SCOPES, Hooks, hook_call
+from raftkit.worlds.inline.recorder._sites import SourceStatement
 
 
-@lru_cache(maxsize=MODULES_KEPT)
-def compile_service(
-    source: bytes, filename: str, instrument: Instrumentation, first_site: int, log_packages: frozenset[str]
-) -> CodeType:
-    """Compile a module, whose sites are numbered from ``first_site``."""
-    tree = ast.parse(source, filename)
-    hooks = _ServiceHooks(find_statements(tree, first_site), first_site)
-    tree = hooks.visit(instrumented(tree, source, filename, instrument, log_packages))
-    return compile(ast.fix_missing_locations(tree), filename, "exec", dont_inherit=True)
+class ServiceHooks(Hooks):
+    """Adds the calls that show what a service reads."""
 
-
-class _ServiceHooks(Hooks):
-    def __init__(self, statements: list[SourceStatement], first_site: int) -> None:
-        super().__init__(statements, first_site)
+    def __init__(self, statements: list[SourceStatement], first_site: int, in_module: Container[str]) -> None:
+        super().__init__(statements, first_site, in_module=())  # global variables are no fields of a service
         self._operands = {}
         self._reads = dict(read for each in statements for part in each.head for read in _reads(part))
 

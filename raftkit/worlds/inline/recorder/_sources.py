@@ -3,8 +3,7 @@
 import ast
 import os
 from bisect import bisect_right
-from collections.abc import Callable, Iterable
-from functools import partial
+from collections.abc import Iterable
 from importlib.util import decode_source
 from itertools import islice
 from pathlib import Path
@@ -20,7 +19,7 @@ from raftkit.simulator import compile_source
 from raftkit.support.paths import is_implementation_file, is_library_file
 from raftkit.support.processes.own_work import own_work
 from raftkit.worlds.inline.recorder._hooks import Hooks, compile_recorded
-from raftkit.worlds.inline.recorder._service_hooks import compile_service
+from raftkit.worlds.inline.recorder._service_hooks import ServiceHooks
 from raftkit.worlds.inline.recorder._sites import Definitions, SourceStatement, find_statements
 from raftkit.worlds.messages import SourceLoaded
 
@@ -38,13 +37,11 @@ class _File:
 class SourceCompiler:
     """Compiles the implementation's files as they are imported, and numbers their statements."""
 
-    def __init__(
-        self, location: Location, *, records_service: bool = False, hooks: Callable[..., Hooks] = Hooks
-    ) -> None:
+    def __init__(self, location: Location, hooks: type[Hooks]) -> None:
         recorded, other = location.raft, location.service.code if location.service else location.raft
-        if records_service:
+        if hooks is ServiceHooks:
             recorded, other = other, recorded
-        self._compile = compile_service if records_service else partial(compile_recorded, hooks)
+        self._hooks = hooks
         self._folder = recorded.path.parent
         self._roots = tuple(map(str, recorded.roots))
         self._unrecorded_file = str(other.path) if other.path != recorded.path else ""
@@ -86,7 +83,7 @@ class SourceCompiler:
             self._definitions.add(tree)
             self.unsent.append(filename)
         file = self._files[filename]
-        return self._compile(file.source, filename, instrument, file.first_site, log_packages)
+        return compile_recorded(self._hooks, file.source, filename, instrument, file.first_site, log_packages)
 
     def take_unsent(self) -> list[SourceLoaded]:
         """Return the files that are new since the last call. By now, the modules that they import are known too."""
