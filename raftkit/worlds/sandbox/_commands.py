@@ -7,9 +7,7 @@ import subprocess
 import time
 from contextlib import suppress
 
-from raftkit.errors import RunFailed
 from raftkit.model import Limits
-from raftkit.support.processes import abnormal_exit
 from raftkit.support.processes.own_work import own_work
 from raftkit.support.processes.stats import ProcessSample
 from raftkit.worlds.sandbox._locked_process import LockedProcess
@@ -77,10 +75,6 @@ class CommandProcess(LockedProcess):
         finally:
             self.end()
         return self.code, said.decode("utf-8", "replace").strip(), printed.decode("utf-8", "replace")
-
-    def _gone(self) -> RunFailed:
-        words = self.end()
-        return abnormal_exit.died(self._status, words)
 
 
 def folder_use(folder: str) -> tuple[int, int]:

@@ -7,8 +7,9 @@ import signal
 import time
 from typing import Any
 
-from raftkit.errors import RaftkitError
+from raftkit.errors import RaftkitError, RunFailed
 from raftkit.model import Limits
+from raftkit.support.processes import abnormal_exit
 from raftkit.support.processes.crash_output import CrashOutput, read_crash_output
 from raftkit.support.processes.frames import FrameReader
 from raftkit.support.processes.own_work import own_work
@@ -59,6 +60,10 @@ class LockedProcess(WatchedProcess):
             self._remains = self._read_remains()
             self._pipes.close()
         return self._remains
+
+    def _gone(self) -> RunFailed:
+        words = self.end()
+        return abnormal_exit.died(self._status, words)
 
     def _read_remains(self) -> CrashOutput:
         return read_crash_output(self._pipes.faults, self._pipes.output, self._order.roots)

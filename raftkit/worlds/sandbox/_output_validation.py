@@ -134,15 +134,15 @@ class OutputValidator:
             RpcReply: self._reply,
             ApplyMessage: self._apply,
             LateApply: self._late_apply,
-            SnapshotFieldLacking: self._field_lacking,
+            SnapshotFieldLacking: self._from_server,
             StartSeen: self._start_seen,
             ApplySeen: self._apply_seen,
             SnapshotSeen: self._snapshot_seen,
-            SaveDone: self._persisted,
+            SaveDone: self._from_server,
             FolderChanged: self._folder_changed,
             SaveRefused: self._save_failed,
             ReadRefused: self._read_failed,
-            NumberDrawn: self._number_drawn,
+            NumberDrawn: self._from_server,
             LogLine: self._log,
             LockHeld: self._lock_held,
             HeldAtPlace: self._held,
@@ -198,7 +198,7 @@ class OutputValidator:
     # -- one message each ----------------------------------------------------
 
     def _names(self, output: NamesGiven) -> None:
-        self._from(output, output.server, output.incarnation)
+        self._from_server(output)
         if (output.first_index or 0) not in FIRST_INDEXES:
             raise InvalidOutput(f"a first index of {output.first_index}")
         for own, papers in output.names.items():
@@ -206,7 +206,7 @@ class OutputValidator:
                 raise InvalidOutput(f"a name {own[:60]!r} for {papers[:60]!r}")
 
     def _declared(self, output: Declared) -> None:
-        self._from(output, output.server, output.incarnation)
+        self._from_server(output)
         if not 0 <= (output.parts.lease_drift_ppm or 0) <= MOST_DRIFT_PPM:
             raise InvalidOutput(f"a lease for clocks that drift by {output.parts.lease_drift_ppm} ppm")
 
@@ -222,13 +222,13 @@ class OutputValidator:
     ) -> None:
         if not self._is_app:
             raise InvalidOutput(f"{type(output).__name__}, although it is no app")
-        self._from(output, output.server, output.incarnation)
+        self._from_server(output)
         self._text(*(each for each in msgspec.structs.astuple(output) if type(each) is str))
 
     def _connecting(self, output: ConnectLost | Segment) -> None:
         if not self._is_app or not 0 <= output.target < self._servers:
             raise InvalidOutput(f"an attempt to connect to {output.target}, which is no server of an app")
-        self._from(output, output.server, output.incarnation)
+        self._from_server(output)
 
     def _request(self, output: RpcRequest) -> None:
         self._from(output, output.source, output.incarnation)
@@ -252,59 +252,50 @@ class OutputValidator:
             )
 
     def _apply(self, output: ApplyMessage) -> None:
-        self._from(output, output.server, output.incarnation)
+        self._from_server(output)
         if (output.command is None) == (output.snapshot is None):
             raise InvalidOutput("an ApplyMsg with both a command and a snapshot, or with neither")
         self._number(output.index, "a log index")
         self._number(output.term, "a term")
 
     def _late_apply(self, output: LateApply) -> None:
-        self._from(output, output.server, output.incarnation)
+        self._from_server(output)
         self._number(output.index, "a log index")
 
-    def _field_lacking(self, output: SnapshotFieldLacking) -> None:
-        self._from(output, output.server, output.incarnation)
-
     def _start_seen(self, output: StartSeen) -> None:
-        self._from(output, output.server, output.incarnation)
+        self._from_server(output)
         self._number(output.index, "a log index")
         self._number(output.term, "a term")
 
     def _apply_seen(self, output: ApplySeen) -> None:
-        self._from(output, output.server, output.incarnation)
+        self._from_server(output)
         self._number(output.index, "a log index")
         self._number(output.term, "a term")
         self._size(output.snapshot_size)
 
     def _snapshot_seen(self, output: SnapshotSeen) -> None:
-        self._from(output, output.server, output.incarnation)
+        self._from_server(output)
         self._number(output.index, "a log index")
         self._size(output.size)
 
-    def _persisted(self, output: SaveDone) -> None:
-        self._from(output, output.server, output.incarnation)
-
     def _folder_changed(self, output: FolderChanged) -> None:
-        self._from(output, output.server, output.incarnation)
+        self._from_server(output)
         if not output.change.is_valid:
             raise InvalidOutput(f"a change of a file that the folder of server {output.server} cannot have")
 
     def _save_failed(self, output: SaveRefused) -> None:
-        self._from(output, output.server, output.incarnation)
+        self._from_server(output)
         if output.server not in self._may_fail:
             raise InvalidOutput(f"a save of server {output.server} failed without a disk fault")
         self._may_fail.remove(output.server)
 
     def _read_failed(self, output: ReadRefused) -> None:
-        self._from(output, output.server, output.incarnation)
+        self._from_server(output)
         if output.server not in self._may_not_read:
             raise InvalidOutput(f"a read of server {output.server} failed without a disk fault")
 
-    def _number_drawn(self, output: NumberDrawn) -> None:
-        self._from(output, output.server, output.incarnation)
-
     def _log(self, output: LogLine) -> None:
-        self._from(output, output.server, output.incarnation)
+        self._from_server(output)
         self._text(output.topic, output.text)
         if output.at_ns is not None:
             if output.at_ns < self._last_line_ns:
@@ -314,20 +305,20 @@ class OutputValidator:
             self._last_line_ns = output.at_ns
 
     def _lock_held(self, output: LockHeld) -> None:
-        self._from(output, output.server, output.incarnation)
+        self._from_server(output)
         self._number(output.waited_ns, "a waiting time")
         self._text(output.lock, output.holder, output.over, output.waiter)
         self._text(output.holder_stack, output.waiter_stack)
 
     def _held(self, output: HeldAtPlace) -> None:
-        self._from(output, output.server, output.incarnation)
+        self._from_server(output)
         self._number(output.place, "a place")
         self._text(output.site)
         if not 0 <= output.pause_ns <= LONGEST_PAUSE_NS:
             raise InvalidOutput(f"a pause of {output.pause_ns} ns")
 
     def _polls(self, output: Polls) -> None:
-        self._from(output, output.server, output.incarnation)
+        self._from_server(output)
         self._text(output.place)
 
     def _answer(self, output: Answer) -> None:
@@ -347,7 +338,7 @@ class OutputValidator:
             raise InvalidOutput(f"server {server} names a member that does not exist")
 
     def _raised(self, output: ServerRaised) -> None:
-        self._from(output, output.server, output.incarnation)
+        self._from_server(output)
         if output.verdict not in BLAME:
             raise InvalidOutput(f"a verdict {output.verdict[:40]!r}")
         if len(output.kind) > LONGEST_NAME or not output.kind:
@@ -365,6 +356,9 @@ class OutputValidator:
             raise InvalidOutput("a recording of a run that is not watched")
 
     # -- what they have in common --------------------------------------------
+
+    def _from_server(self, output: Any) -> None:
+        self._from(output, output.server, output.incarnation)
 
     def _from(self, output: ToHarness, server: int, incarnation: int) -> None:
         if not 1 <= incarnation <= self._incarnations.get(server, 0):
