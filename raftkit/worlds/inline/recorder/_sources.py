@@ -3,7 +3,7 @@
 import ast
 import os
 from bisect import bisect_right
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from importlib.util import decode_source
 from itertools import islice
 from pathlib import Path
@@ -37,7 +37,7 @@ class _File:
 class SourceCompiler:
     """Compiles the implementation's files as they are imported, and numbers their statements."""
 
-    def __init__(self, location: Location, hooks: type[Hooks]) -> None:
+    def __init__(self, location: Location, hooks: Callable[..., Hooks]) -> None:
         recorded, other = location.raft, location.service.code if location.service else location.raft
         if hooks is ServiceHooks:
             recorded, other = other, recorded
