@@ -17,6 +17,7 @@ from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.model import Limits, RunMode
 from raftkit.report.screen.terminal import print_text
+from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
 from raftkit.support.exit_codes import Exit
 
 if TYPE_CHECKING:
@@ -146,7 +147,6 @@ def debug_options(
 def open_debugger(run: str | None, options: DebugOptions) -> Exit:
     """Debug the failure of this name."""
     from raftkit.commands.debug.session import debug_failure
-    from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
     from raftkit.runs.past.lookup import find_failure
 
     run = choose_failure(run).name

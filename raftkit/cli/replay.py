@@ -23,6 +23,7 @@ from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import JOBS_NAMES, parse_jobs, parse_option
 from raftkit.cli.tracing import is_of_other_simulator, new_failure_for, trace_if_needed
 from raftkit.report.screen.terminal import print_text
+from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
 from raftkit.support.exit_codes import Exit
 
 
@@ -56,13 +57,10 @@ def replay(
     If an event differs, raftkit shows the first difference, and the exit code is 1. If another simulator version has
     stored the failure, raftkit makes a new run of its seed, and compares only the kind of failure.
     """
-    from raftkit.contract import locate
     from raftkit.report.screen.terminal import open_screen
-    from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
     from raftkit.runs.past.lookup import find_run
-    from raftkit.runs.past.replay import replay as run_again
-    from raftkit.runs.past.replay_text import replay_lines
-    from raftkit.support.paths import impls_dir
+    from raftkit.runs.past.replay import replay_suite
+    from raftkit.runs.past.replay_text import show_replay
 
     if jobs and not when_decided:
         raise typer.BadParameter("this option works only with --when-decided", param_hint="--jobs")
@@ -75,38 +73,25 @@ def replay(
     workers = parse_option("--jobs", parse_jobs, jobs)
     run = choose_failure(run).name
     answer_about_run(run)
-    found, plan = find_run(run), None
-    if is_of_other_simulator(found):
-        if not when_decided:
-            from raftkit.commands.rerun_seed import rerun_seed
-
-            with interrupt_on_signals():
-                new_failure = rerun_seed(found, impl, no_isolate=no_isolate, shows_code=True)
-            return Exit.PASSED if new_failure else Exit.FAILED
-        found, impl = new_failure_for("--when-decided", found, impl, no_isolate=no_isolate), None
-    if not when_decided and found.is_gotest(found.selected_test):
-        from raftkit.runs.gotest.replay import replay_gotest
-
-        with interrupt_on_signals():
-            return replay_gotest(found.path / found.selected_test, impl, no_isolate=no_isolate)
-    spec = locate(impl, impls=impls_dir()).spec if impl else ""
-    if when_decided:
-        from raftkit.commands.when_decided.session import plan_search, show_when_decided
-
-        plan = plan_search(found, named=impl or "", spec=spec, unlocked=no_isolate)
+    found = find_run(run)
     with interrupt_on_signals():
-        done = run_again(found, implementation_named=impl or "", spec=spec, unlocked=no_isolate)
-    screen = open_screen()
-    for line, style in replay_lines(done, is_brief=done.passes_now and screen.width is not None):
-        screen.line(line, style)
-    if plan is not None and not done.is_repeated:
-        screen.line(
-            "--when-decided needs a failure that repeats: run the test again, and use its new failure"
-        )
-    elif plan is not None and not screen.is_broken:
-        with interrupt_on_signals():
-            show_when_decided(found, plan, screen, workers)
-    return Exit.PASSED if done.is_repeated else Exit.FAILED
+        if is_of_other_simulator(found):
+            if not when_decided:
+                from raftkit.commands.rerun_seed import rerun_seed
+
+                new_failure = rerun_seed(found, impl, no_isolate=no_isolate, shows_code=True)
+                return Exit.PASSED if new_failure else Exit.FAILED
+            found, impl = new_failure_for("--when-decided", found, impl, no_isolate=no_isolate), None
+
+        if when_decided:
+            from raftkit.commands.when_decided.session import replay_and_search
+
+            return replay_and_search(found, impl, workers, no_isolate=no_isolate)
+        if found.is_gotest(found.selected_test):
+            from raftkit.runs.gotest.replay import replay_gotest
+
+            return replay_gotest(found, impl, no_isolate=no_isolate)
+        return show_replay(replay_suite(found, impl, no_isolate=no_isolate), open_screen())
 
 
 def diff(

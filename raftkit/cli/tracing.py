@@ -9,6 +9,7 @@ from msgspec import UNSET
 
 from raftkit.errors import NoSuchRun
 from raftkit.model.log_levels import LogLevel
+from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
 from raftkit.support.text import sanitize_line
 
 if TYPE_CHECKING:
@@ -46,7 +47,6 @@ def trace_if_needed(name: str | None) -> None:
     with suppress(NoSuchRun):
         run = find_failure(name or "last")
         if run.is_gotest(run.case) and not (run.path / run.case / TRACE_FILE).exists():
-            from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
             from raftkit.runs.gotest.replay import trace_saved
 
             with interrupt_on_signals():
@@ -63,7 +63,6 @@ def trace_for_logs(name: str | None, log_level: LogLevel, notes: Notes) -> "Reco
     """Return what ``raftkit logs`` reads. A run is also repeated if its trace may lack the lines of ``log_level``."""
     from raftkit.commands.trace_at_level import hidden_lines_of_failure, trace_at_level
     from raftkit.report.hidden_lines import hidden_lines_note
-    from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
     from raftkit.runs.past.log_source import RecordedTrace, resolve
 
     if trace := _trace_again_if_needed(name, notes.add, log_level):
@@ -97,11 +96,9 @@ def _trace_again_if_needed(
         return None
 
     from raftkit.commands.trace_again import trace_again
-    from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
-    from raftkit.runs.gotest.replay import run_traced
 
     with interrupt_on_signals():
-        return trace_again(run, test, note, run_traced, log_level)
+        return trace_again(run, test, note, log_level)
 
 
 def is_of_other_simulator(failure: "SavedRun") -> bool:
@@ -124,7 +121,6 @@ def new_failure_for(
         RaftkitError: The new run does not fail in the same way.
     """
     from raftkit.commands.rerun_seed import rerun_seed
-    from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
 
     with interrupt_on_signals():
         failure = rerun_seed(stored, impl, no_isolate=no_isolate)
@@ -139,7 +135,6 @@ def new_failure_for(
 def find_line_if_needed(failure: "SavedRun") -> None:
     """Make the instrumented run of a failure, if there was no time for it when the test ran."""
     from raftkit.report.screen.terminal import open_screen
-    from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
     from raftkit.runs.past.examine_saved import find_unexamined
 
     if unexamined := find_unexamined(failure):
@@ -154,7 +149,6 @@ def complete_needs(failure: "SavedRun") -> list[str]:
     from raftkit.report.failure.failure_layout import needs_lines
     from raftkit.report.failure.needs import load_needs
     from raftkit.report.screen.terminal import open_screen, print_error
-    from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
 
     folder = failure.path / failure.case
     before = load_needs(folder)

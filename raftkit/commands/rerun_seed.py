@@ -11,28 +11,26 @@ from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 
-from raftkit.contract import locate
 from raftkit.errors import NoSuchRun
 from raftkit.model import Result
 from raftkit.report.ending import CommandEnding, Counts
 from raftkit.report.files.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult, repeat_command
 from raftkit.report.screen.terminal import say
-from raftkit.runner.gotest.build import Package
 from raftkit.runner.repeating.recipe import Recipe, recipe
 from raftkit.runner.repeating.tested_source import implementation
 from raftkit.runner.setup.find_test import find_test
 from raftkit.runner.setup.subject import scope_for
 from raftkit.runs.batch.record.run_folder import case_folder, repeat_gotest, write_run_folder, write_timeline
-from raftkit.runs.gotest.replay import plan_gotest_replay, run_in_folder
+from raftkit.runs.gotest.replay import run_in_folder
 from raftkit.runs.options import run_options
 from raftkit.runs.past.history import RUN_FILE, SavedRun
-from raftkit.runs.past.replay import ReplayPlan, plan_replay, run_and_examine
+from raftkit.runs.past.replay import ReplayPlan, plan_replay, run_in_new_child
 from raftkit.runs.past.replay_text import new_run_lines, new_run_notes
 from raftkit.runs.past.store import hide_from_git
 from raftkit.runs.past.test_names import test_name
 from raftkit.support.files import AtomicFile
-from raftkit.support.paths import TRACE_FILE, impls_dir, new_run_folder
+from raftkit.support.paths import TRACE_FILE, new_run_folder
 from raftkit.support.processes.scratch_folder import ScratchFolder
 from raftkit.support.run_names import run_argument, runs_folders
 
@@ -45,17 +43,15 @@ def rerun_seed(
     Raises:
         RaftkitError: The seed cannot be run, or the new run cannot be stored.
     """
-    plan, package = _plan(stored, impl)
-    if no_isolate:
-        plan = plan.without_isolation()
+    plan = plan_replay(stored, impl, no_isolate=no_isolate, as_new_run=True, allows_gotest=True)
     say(new_run_notes(plan))
 
     session = _make_session_folder(plan.request.seed)
     folder = session / case_folder(plan.request.test, plan.request.seed)
     is_kept = False
     try:
-        made_of = _recipe(plan, package)
-        result = _run(plan, package, made_of, folder)
+        made_of = _recipe(plan)
+        result = _run(plan, made_of, folder)
         if not result.verdict.is_fine:
             _store(folder, ReportedResult(result=result, repeat=_repeat_command(plan)), made_of)
             is_kept = True
@@ -65,14 +61,6 @@ def rerun_seed(
 
     say(new_run_lines(plan, result, run_argument(session, folder.name), shows_code=shows_code))
     return SavedRun(session, folder.name) if plan.kept.fails_like(result) else None
-
-
-def _plan(stored: SavedRun, impl: str | None) -> tuple[ReplayPlan, Package | None]:
-    """Return the run, and the Go package if it is one of the lab's own tests."""
-    if stored.is_gotest(stored.selected_test):
-        return plan_gotest_replay(stored.path / stored.selected_test, impl, as_new_run=True)
-    spec = locate(impl, impls=impls_dir()).spec if impl else ""
-    return plan_replay(stored, named=impl or "", spec=spec, as_new_run=True), None
 
 
 def _make_session_folder(seed: int) -> Path:
@@ -87,19 +75,20 @@ def _make_session_folder(seed: int) -> Path:
     return folder.resolve()
 
 
-def _recipe(plan: ReplayPlan, package: Package | None) -> Recipe:
+def _recipe(plan: ReplayPlan) -> Recipe:
     request = plan.request
-    tests = [] if package else [find_test(request)]
+    tests = [] if plan.package else [find_test(request)]
     tested = implementation(plan.named, request.implementation, scope_for(request.mode, tests))
     return recipe(tested, request.suite, request.seed, request.limits, request.mode)
 
 
-def _run(plan: ReplayPlan, package: Package | None, made_of: Recipe, folder: Path) -> Result:
-    if package:
+def _run(plan: ReplayPlan, made_of: Recipe, folder: Path) -> Result:
+    if plan.package:
         with closing(ScratchFolder()) as scratch:
-            return run_in_folder(package, plan.kept, made_of, scratch.path, folder)
+            return run_in_folder(plan.package, plan.kept, made_of, scratch.path, folder)
     folder.mkdir()
-    return run_and_examine(replace(plan.request, trace_file=str(folder / TRACE_FILE)), plan.about)
+    request = replace(plan.request, trace_file=str(folder / TRACE_FILE))
+    return run_in_new_child(request, plan.about, finds_line=True)
 
 
 def _repeat_command(plan: ReplayPlan) -> str:

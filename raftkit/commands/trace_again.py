@@ -15,33 +15,28 @@ from raftkit.model import Clock, Result, Verdict
 from raftkit.model.log_levels import DEFAULT_LEVEL, LogLevel
 from raftkit.report.other_simulator import both_versions
 from raftkit.runner.child.abnormal_result import RunInfo
-from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.repeating.recipe import Recipe, SavedFailure, recipe, use_recorded_go
+from raftkit.runner.repeating.recipe import SavedFailure, recipe, use_recorded_go
 from raftkit.runner.request import RunRequest
 from raftkit.runs.batch.plan.spec import load_spec
 from raftkit.runs.batch.record.journal import earlier_runs
 from raftkit.runs.batch.record.run_folder import case_folder, suite_of
+from raftkit.runs.gotest.replay import run_traced
 from raftkit.runs.past.history import STRESS_FILE, SavedRun
 from raftkit.runs.past.log_source import RecordedTrace
-from raftkit.runs.past.replay import changes_since, replay_file
+from raftkit.runs.past.replay import changes_since, replay_file, run_in_new_child
 from raftkit.runs.past.untraced import UNTRACED_FILE, UntracedRun, UntracedRuns, load_untraced, was_made_at
 from raftkit.support.paths import TRACE_FILE
 from raftkit.support.processes.scratch_folder import ScratchFolder
 
 
 def trace_again(
-    run: SavedRun,
-    name: str,
-    note: Callable[[str], None],
-    run_gotest: Callable[[SavedFailure, Recipe, Path], Result],
-    log_level: LogLevel = msgspec.UNSET,
+    run: SavedRun, name: str, note: Callable[[str], None], log_level: LogLevel
 ) -> RecordedTrace | None:
     """Repeat a test with today's code, and return its trace; None if the run does not know that test.
 
     Args:
         name: ``TestBasicAgree2B-7``, or ``TestBasicAgree2B`` for its lowest seed.
         note: Is told why the trace may not be the one that the user expects.
-        run_gotest: Traces a lab's own test in a scratch folder.
         log_level: Replaces the level of the stored command.
 
     Raises:
@@ -67,7 +62,7 @@ def trace_again(
         else:
             kept = SavedFailure(id=first.test, part=first.part, verdict=first.verdict.value, seed=first.seed)
             made_of = recipe(stored.implementation, "", first.seed, stored.limits, stored.mode)
-            result = run_gotest(kept, made_of, scratch.path)
+            result = run_traced(kept, made_of, scratch.path)
         if not result.trace_file:
             raise NoSuchRun("\n  ".join([f"{first.name} was run again, but has no trace", *result.warnings]))
         if not changes and (result.verdict, result.lab_ns) != (first.verdict, first.lab_ns):
@@ -143,19 +138,13 @@ def _refuse_unrepeatable(stored: UntracedRuns, untraced: UntracedRun, run: Saved
 
 
 def _run_suite(stored: UntracedRuns, run: UntracedRun, scratch: Path) -> Result:
-    with closing(RunnerClient()) as child:
-        child.start()
-        request = RunRequest(
-            suite=run.suite,
-            test=run.test,
-            implementation=child.check(
-                stored.implementation.spec,
-                isolate=stored.mode.isolate,
-                replace_persister=stored.mode.replace_persister,
-            ),
-            seed=run.seed,
-            limits=stored.limits,
-            mode=stored.mode,
-            trace_file=str(scratch / TRACE_FILE),
-        )
-        return child.run(request, RunInfo(part=run.part, title="", servers=0))
+    request = RunRequest(
+        suite=run.suite,
+        test=run.test,
+        implementation=stored.implementation.spec,
+        seed=run.seed,
+        limits=stored.limits,
+        mode=stored.mode,
+        trace_file=str(scratch / TRACE_FILE),
+    )
+    return run_in_new_child(request, RunInfo(part=run.part))

@@ -166,6 +166,16 @@ class Result:
         return self.failure is not None and self.failure.kind == TOTAL_LIMIT
 
     @property
+    def is_from_child(self) -> bool:
+        """Whether the runner child has ended the run. Otherwise its parent made the result, with no digest."""
+        return bool(self.trace_digest)
+
+    @property
+    def may_never_end(self) -> bool:
+        """Whether the run has looped, hung or died, so that only a watchdog is sure to end a repeat of it."""
+        return self.verdict is Verdict.BUSY or not self.is_from_child
+
+    @property
     def lab_seconds(self) -> float:
         """Virtual time in seconds, for people and for JSON."""
         return self.lab_ns / SECOND

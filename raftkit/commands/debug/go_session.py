@@ -28,7 +28,6 @@ from raftkit.commands.debug.searches import DebugOptions, searches_for
 from raftkit.errors import RaftkitError
 from raftkit.model import seconds
 from raftkit.report.screen.terminal import open_screen, say
-from raftkit.runner.gotest.build import Package
 from raftkit.runs.past.replay import ReplayPlan
 from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import TRACE_FILE
@@ -38,8 +37,9 @@ from raftkit.worlds.go import toolchain_for
 from raftkit.worlds.go.delve import find_delve
 
 
-def debug_go(replay: ReplayPlan, package: Package | None, stored: Path, options: DebugOptions) -> Exit:
-    """Debug the failure in the folder ``stored``. ``package`` is given for one of the lab's own tests."""
+def debug_go(replay: ReplayPlan, stored: Path, options: DebugOptions) -> Exit:
+    """Debug the failure in the folder ``stored``."""
+    package = replay.package
     delve = find_delve(toolchain_for(package.root if package else replay.request.location.roots[0]))
     plan = ProbePlan(searches=searches_for(replay.kept, stored / TRACE_FILE, options), conditions=options.on)
     show_failure(replay)

@@ -7,15 +7,15 @@ from raftkit.commands.debug.first_screen import PDB_COMMANDS, show_failure, show
 from raftkit.commands.debug.searches import DebugOptions, StopSearch, searches_for
 from raftkit.errors import RaftkitError
 from raftkit.model import Result, Verdict
-from raftkit.report.screen.terminal import say
+from raftkit.report.screen.terminal import open_screen
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.instruments.debugger import Breakpoints, TimeDebugger
 from raftkit.runner.instruments.line_visits import LineStop, Visit
 from raftkit.runner.instruments.missed_saves import MissedSaves
 from raftkit.runner.purpose import ForDebugger
 from raftkit.runner.request import RunRequest
-from raftkit.runs.past.replay import ReplayPlan, compared, replay_file
-from raftkit.runs.past.replay_text import replay_lines
+from raftkit.runs.past.replay import Replay, ReplayPlan, replay_file
+from raftkit.runs.past.replay_text import show_replay
 from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import TRACE_FILE
 
@@ -27,7 +27,7 @@ def debug_python(replay: ReplayPlan, stored: Path, options: DebugOptions) -> Exi
     missed_saves = MissedSaves()
     if options.names_a_stop:
         breakpoints = options.breakpoints(replay.kept)
-        if not (_may_never_end(replay) or replay.changes):
+        if not (replay.kept.may_never_end or replay.changes):
             _run_under(TimeDebugger(Breakpoints(), is_dry_run=True), replay.request, missed_saves)
         show_stop("", PDB_COMMANDS, is_reported_run=True)
     else:
@@ -45,19 +45,12 @@ def debug_python(replay: ReplayPlan, stored: Path, options: DebugOptions) -> Exi
             "the debugger skips the checks at the end of a test, so this verdict is from a run without the debugger"
         )
         result = run_and_explain(request)
-    done = compared(replace(replay, request=request), result, stored / TRACE_FILE)
-    say(replay_lines(done, is_brief=False))
-    return Exit.PASSED if done.is_repeated else Exit.FAILED
+    return show_replay(Replay.of(replay, result, stored / TRACE_FILE), open_screen(), may_be_brief=False)
 
 
 def _run_under(debugger: TimeDebugger, request: RunRequest, missed_saves: MissedSaves) -> Result | None:
     debugged = replace(request, purpose=ForDebugger(debugger))
     return debugger.run(lambda: run_and_explain(debugged, missed_saves=missed_saves))
-
-
-def _may_never_end(replay: ReplayPlan) -> bool:
-    """Whether the run has hung or died. Then there must be no dry run: this process has no watchdog."""
-    return replay.kept.verdict == Verdict.BUSY or not replay.kept.trace_digest
 
 
 def _lacks_last_checks(result: Result, replay: ReplayPlan) -> bool:
@@ -67,7 +60,7 @@ def _lacks_last_checks(result: Result, replay: ReplayPlan) -> bool:
 
 def _reported_stop(replay: ReplayPlan, searches: list[StopSearch], missed_saves: MissedSaves) -> Breakpoints:
     """Make the dry run, and say where the next run will stop."""
-    if _may_never_end(replay):
+    if replay.kept.may_never_end:  # so there must be no dry run: this process has no watchdog
         before = next(each for each in searches if not each.file)
         show_stop(
             "This is shortly before the run hung or died.", PDB_COMMANDS, is_reported_run=not replay.changes

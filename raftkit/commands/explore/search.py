@@ -172,7 +172,7 @@ class Exploration:
         request = replace(self._request, trace_file=str(trace))
         try:
             result = self._runner.run(tree, request)
-            if not result.trace_digest:
+            if not result.is_from_child:
                 result = self._runner.run(tree, request)
             has_events = trace.exists() and trace.stat().st_size > 0
             return result, list(read_trace(trace)) if has_events else []

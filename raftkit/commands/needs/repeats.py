@@ -134,5 +134,4 @@ def _has_passed(result: Result) -> bool:
 
 
 def _cost(result: Result) -> int:
-    is_stuck = result.verdict is Verdict.BUSY or not result.trace_digest
-    return STUCK_EVENTS if is_stuck else START_EVENTS + result.counted_events
+    return STUCK_EVENTS if result.may_never_end else START_EVENTS + result.counted_events

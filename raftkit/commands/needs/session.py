@@ -25,7 +25,7 @@ from raftkit.commands.shrink.session import sound_for
 from raftkit.commands.shrink.suite_tree import isolate_test
 from raftkit.commands.shrink.tree_runner import TreeRunner
 from raftkit.errors import NoSuchRun, RaftkitError
-from raftkit.model import DISK, DiskModel, Result, Verdict, is_storm
+from raftkit.model import DISK, DiskModel, Result, is_storm
 from raftkit.report.defects import Defect
 from raftkit.report.failure.needs import NEEDS_FILE, OPEN_SEARCH_FILE
 from raftkit.report.screen.terminal import open_screen
@@ -160,8 +160,7 @@ def _storm_of(saved: SavedRun) -> _Storm | None:
         plan, trace = plan_replay(saved), saved.trace
     except NoSuchRun:  # it was not stored, or cannot be repeated
         return None
-    is_slow_to_repeat = plan.kept.verdict == Verdict.BUSY or not plan.kept.trace_digest
-    if plan.changes or is_slow_to_repeat:
+    if plan.changes or plan.kept.may_never_end:
         return None
     test = find_test(plan.request)
     if not (test.drawn or is_storm(test.part, test.id) or test.id == TEST):

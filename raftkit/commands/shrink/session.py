@@ -191,13 +191,13 @@ def run_shrink(options: ShrinkOptions) -> int:
 
 def _kept(options: ShrinkOptions, screen: Screen) -> ShrinkTarget:
     """Return the target for a saved failure, and print what has changed since it was saved."""
-    named = options.implementation or ""
-    spec = locate(named, impls=impls_dir()).spec if named else ""
-    failure = plan_replay(find_run(options.run), named=named, spec=spec)
+    failure = plan_replay(find_run(options.run), options.implementation)
     for change in failure.changes:
         screen.line(f"note: {sanitize_line(change)}")
     # The session may have begun in another folder of the project.
-    named = named or word_from_here(failure.named, failure.kept.started_in, is_implementation=True)
+    named = options.implementation or word_from_here(
+        failure.named, failure.kept.started_in, is_implementation=True
+    )
     return ShrinkTarget(request=failure.request, named=named, sound=sound_for(failure.request))
 
 

@@ -48,7 +48,7 @@ class TreeRunner(LocalPool[RunnerClient]):
         path = self.folder / f"{number}.yaml"
         path.write_text(suite_text(tree), encoding="utf-8")
         test = str(test_path(tree)[1])
-        about = RunInfo(part="", title="", servers=servers_of(tree))
+        about = RunInfo(servers=servers_of(tree))
         try:
             return self.worker.run(replace(request, suite=str(path), test=test), about)
         finally:

@@ -70,7 +70,7 @@ class Continuations:
     def _was_cut_off(self, result: Result) -> bool:
         """A run that loops or hangs takes seconds, whatever its number of events."""
         is_long = result.counted_events > self._request.conditions.most_events
-        return is_long or result.verdict is Verdict.BUSY or not result.trace_digest
+        return is_long or result.may_never_end
 
     def close(self) -> None:
         """End all children, at once."""

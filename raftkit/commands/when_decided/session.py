@@ -18,11 +18,13 @@ from raftkit.errors import NoSuchRun, RaftkitError
 from raftkit.model import Verdict
 from raftkit.report.failure.decided import DECIDED_FILE, Decided
 from raftkit.report.failure.failure_layout import decided_lines
-from raftkit.report.screen.terminal import Screen
+from raftkit.report.screen.terminal import Screen, open_screen
 from raftkit.report.timeline import draw_beside
 from raftkit.runs.batch.workers.cores_and_signals import cores
 from raftkit.runs.past.history import SavedRun
-from raftkit.runs.past.replay import ReplayPlan, plan_replay
+from raftkit.runs.past.replay import ReplayPlan, plan_replay, replay_suite
+from raftkit.runs.past.replay_text import show_replay
+from raftkit.support.exit_codes import Exit
 from raftkit.support.files import AtomicFile
 from raftkit.support.paths import RESULT_FILE
 from raftkit.support.run_names import (
@@ -37,13 +39,13 @@ START_SECONDS = 0.04
 """Of a failed run's processor time, this much went into loading the code and explaining the failure."""
 
 
-def plan_search(run: SavedRun, *, named: str = "", spec: str = "", unlocked: bool = False) -> ReplayPlan:
+def plan_search(run: SavedRun, impl: str | None = None, *, no_isolate: bool = False) -> ReplayPlan:
     """Look up a failure; the arguments are those of a replay.
 
     Raises:
         NoSuchRun: There is none, or its random numbers cannot be changed.
     """
-    plan = plan_replay(run, named=named, spec=spec)
+    plan = plan_replay(run, impl, no_isolate=no_isolate)
     request, location = plan.request, locate(plan.request.implementation)
     if plan.kept.verdict not in {verdict.value for verdict in Verdict if verdict.is_failure}:
         raise NoSuchRun(
@@ -56,20 +58,30 @@ def plan_search(run: SavedRun, *, named: str = "", spec: str = "", unlocked: boo
             advice=f"`raftkit shrink {run_argument(run.path, run.selected_test)}` shows which parts of the test "
             "the failure needs",
         )
-    if request.mode.isolate and not unlocked:
+    if request.mode.isolate:
         raise NoSuchRun(
             f"{request.test} was isolated, but --when-decided must run the implementation without isolation",
             advice="add --no-isolate, if you trust that code",
         )
-    return plan.without_isolation()
+    return plan
 
 
-def show_when_decided(run: SavedRun, plan: ReplayPlan, screen: Screen, jobs: int | None) -> None:
-    """Search, print the result, and keep it for ``raftkit why`` and the page.
+def replay_and_search(run: SavedRun, impl: str | None, jobs: int | None, *, no_isolate: bool) -> Exit:
+    """Replay a failure. If it repeats, search, print the result, and keep it for ``raftkit why`` and the page.
 
     Raises:
-        RaftkitError: The trace is damaged, or a run could not be made.
+        RaftkitError: No search is possible, the trace is damaged, or a run could not be made.
     """
+    plan = plan_search(run, impl, no_isolate=no_isolate)
+    screen = open_screen()
+    code = show_replay(replay_suite(run, impl, no_isolate=no_isolate), screen)
+    if code is Exit.FAILED:
+        screen.line(
+            "--when-decided needs a failure that repeats: run the test again, and use its new failure"
+        )
+    if code is Exit.FAILED or screen.is_broken:
+        return code
+
     with closing(Continuations(plan, jobs or cores())) as continuations:
         decided = _search(run.trace, continuations, screen)
     trouble = _keep(run.path / run.selected_test, decided)
@@ -77,6 +89,7 @@ def show_when_decided(run: SavedRun, plan: ReplayPlan, screen: Screen, jobs: int
         screen.line(line)
     if trouble:
         screen.line(f"note: the result was not saved: {trouble}")
+    return code
 
 
 def show_if_cheap(folder: Path, screen: Screen, jobs: int | None) -> None:
@@ -106,7 +119,7 @@ def _unasked_events(run: SavedRun, plan: ReplayPlan) -> int:
     kept = plan.kept
     failure = kept.failure
     has_cause = failure and failure.explanation and failure.explanation.broken_by
-    if has_cause or plan.changes or not kept.trace_digest or kept.verdict == Verdict.BUSY:
+    if has_cause or plan.changes or kept.may_never_end:
         return 0
     lines = run.trace.read_bytes().count(b"\n")
     events = UNASKED_EVENTS

@@ -30,9 +30,9 @@ IN_SIDE_RUN = "side_run"
 class RunInfo(msgspec.Struct, frozen=True, kw_only=True):
     """What a result says about its test when the child can no longer say it."""
 
-    part: str
-    title: str
-    servers: int
+    part: str = ""
+    title: str = ""
+    servers: int = 0
 
 
 class AbnormalResult:

@@ -10,7 +10,7 @@ import msgspec
 
 import raftkit
 from raftkit.errors import ContractError, NoSuchRun
-from raftkit.model import Failure, Limits, Result, RunMode
+from raftkit.model import Failure, Limits, Result, RunMode, Verdict
 from raftkit.model.log_levels import LogLevel
 from raftkit.runner.repeating.one_version import suite_text
 from raftkit.runner.repeating.tested_source import Implementation, find_location
@@ -77,6 +77,11 @@ class SavedFailure(msgspec.Struct, kw_only=True):
     def kind(self) -> str:
         """The kind of its failure; empty if it has none."""
         return str((self.stored_failure or {}).get("kind", ""))
+
+    @property
+    def may_never_end(self) -> bool:
+        """As in ``Result``."""
+        return self.verdict == Verdict.BUSY or not self.trace_digest
 
     @property
     def is_of_other_simulator(self) -> bool:

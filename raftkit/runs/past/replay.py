@@ -1,11 +1,19 @@
-"""Runs a saved failure again, with the recorded suite, seed, limits and mode, and with today's implementation."""
+"""Runs a stored run again, with the recorded suite, seed, limits and mode, and with today's implementation.
 
+Every command that does so takes the same steps: ``plan_replay`` looks the run up and refuses one that cannot be
+repeated, ``run_in_new_child`` makes it, and ``Replay`` compares it with the stored trace. Searches with many runs give
+the plan's request to their own pool. One of a Go lab's own tests is made by ``raftkit/runs/gotest/replay.py``.
+"""
+
+import os
 import shlex
 import tempfile
 from contextlib import closing
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import TYPE_CHECKING, Self
 
+from raftkit.contract import locate
 from raftkit.errors import NoSuchRun
 from raftkit.model import TOTAL_LIMIT, Clock, Result, Verdict
 from raftkit.report.other_simulator import both_versions
@@ -26,10 +34,13 @@ from raftkit.runner.repeating.tested_source import (
 )
 from raftkit.runner.request import GO_TEST_REMARKS, RunRequest
 from raftkit.runs.past.history import SavedRun
-from raftkit.support.paths import TRACE_FILE, relative_path
+from raftkit.support.paths import TRACE_FILE, impls_dir, relative_path
 from raftkit.support.run_names import current_folder, run_argument
 from raftkit.trace import TestEnded
 from raftkit.trace.prose import QUOTES_VALUES
+
+if TYPE_CHECKING:
+    from raftkit.runner.gotest.build import Package
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -41,6 +52,7 @@ class ReplayPlan:
         request: The run, without a trace.
         changes: What is not as it was, one sentence each.
         has_other_go: Whether the Go of that run is missing. Then a pass proves nothing.
+        package: The Go package, if this is one of the lab's own tests. The request then has no suite.
     """
 
     kept: SavedFailure
@@ -48,6 +60,7 @@ class ReplayPlan:
     request: RunRequest
     changes: list[str]
     has_other_go: bool = False
+    package: "Package | None" = None
 
     @property
     def is_of_finding(self) -> bool:
@@ -60,59 +73,88 @@ class ReplayPlan:
         """What a result says of the test when its child no longer can."""
         return RunInfo(part=self.kept.part, title=self.kept.title, servers=self.kept.servers)
 
-    def without_isolation(self) -> "ReplayPlan":
-        """Return the plan for a user who trusts the code."""
-        mode = replace(self.request.mode, isolate=False)
-        return replace(self, request=replace(self.request, mode=mode))
+    def passes_now(self, result: Result) -> bool:
+        """Whether a test that did not pass has passed after a change."""
+        had_passed = self.kept.verdict == Verdict.PASSED
+        has_passed = result.verdict is Verdict.PASSED
+        return bool(self.changes) and not self.has_other_go and has_passed and not had_passed
 
 
-def plan_replay(run: SavedRun, *, named: str = "", spec: str = "", as_new_run: bool = False) -> ReplayPlan:
+def plan_replay(
+    run: SavedRun,
+    impl: str | None = None,
+    *,
+    no_isolate: bool = False,
+    as_new_run: bool = False,
+    allows_gotest: bool = False,
+) -> ReplayPlan:
     """Look up a failure.
 
     Args:
         run: The failure, or a run whose first failure is meant.
-        named: Another implementation to run it with, as the user named it.
-        spec: The same, absolute.
-        as_new_run: As for :func:`replayable_recipe`.
+        impl: Another implementation to run it with, as the user named it.
+        no_isolate: Whether a run that was isolated may now run without isolation, because the user trusts the code.
+        as_new_run: Whether the caller takes the run for a new one, and stores it elsewhere. Then any simulator
+            version will do.
+        allows_gotest: Whether the caller can run one of the lab's own tests.
 
     Raises:
         NoSuchRun: There is no failure, or too little is known of it.
+        ContractError: There is no such implementation.
     """
     folder = run.path / run.selected_test
+    is_gotest = allows_gotest and run.is_gotest(run.selected_test)
+    spec = locate(impl, impls=impls_dir()).spec if impl and not is_gotest else ""
     kept = load_failure(folder)
-    if kept.recipe is not None and not kept.recipe.suite:
+    if kept.recipe is not None and not kept.recipe.suite and not is_gotest:
         raise NoSuchRun(
             f"{kept.id} is one of the lab's own tests, and raftkit cannot change or stop their steps",
             advice=f"`raftkit replay {shlex.quote(relative_path(str(folder)))}` reruns it unchanged",
         )
-    recipe = replayable_recipe(kept, folder, as_new_run=as_new_run)
-    tested = Implementation(named=named, spec=spec) if spec else recipe.implementation
-    changes = changes_for_replay(kept, named if spec else "")
-    other_go = [] if as_new_run else use_recorded_go(recipe.implementation, spec)
+    recipe = _replayable_recipe(kept, folder, as_new_run=as_new_run)
+    tested = recipe.implementation
+    changes = _changes_for_replay(kept, tested, impl)
+
+    package = None
+    named = impl or tested.named
+    if is_gotest:
+        package = find_stored_package(tested, impl)
+        spec = str(package.folder)
+        named = os.path.relpath(spec)
+    elif as_new_run and not impl and kept.started_in not in ("", current_folder()):
+        # A new run stores this name along with the current folder, which is not that of the old session.
+        named = tested.spec
+
+    other_go = [] if as_new_run else use_recorded_go(tested, spec)
     changes += other_go
     request = RunRequest(
-        suite=str(_suite(recipe, folder, changes)),
+        suite="" if is_gotest else str(_suite(recipe, folder, changes)),
         test=kept.id,
-        implementation=tested.spec,
+        implementation=spec or tested.spec,
         seed=recipe.seed,
         limits=recipe.limits,
-        mode=recipe.mode,
+        mode=replace(recipe.mode, isolate=recipe.mode.isolate and not no_isolate),
         asks_go_test=kept.kind in GO_TEST_REMARKS,
     )
-    if not spec:
-        # A new run stores this name along with the current folder, which may not be that of the old session.
-        is_named_elsewhere = as_new_run and kept.started_in not in ("", current_folder())
-        named = tested.spec if is_named_elsewhere else tested.named
-    return ReplayPlan(kept=kept, named=named, request=request, changes=changes, has_other_go=bool(other_go))
+    return ReplayPlan(
+        kept=kept, named=named, request=request, changes=changes, has_other_go=bool(other_go), package=package
+    )
 
 
-def replayable_recipe(kept: SavedFailure, folder: Path, *, as_new_run: bool = False) -> Recipe:
+def find_stored_package(tested: Implementation, impl: str | None = None) -> "Package":
+    """Return the Go package of a stored run: in the lab ``impl``, or else in the lab that ran."""
+    from raftkit.runner.gotest.labs import find_package, names_a_lab  # slow to import
+
+    name = Path(tested.spec).name
+    return find_package(
+        impl or tested.spec, impls=impls_dir(), lab=name if impl and names_a_lab(name) else ""
+    )
+
+
+def _replayable_recipe(kept: SavedFailure, folder: Path, *, as_new_run: bool) -> Recipe:
     """Return what a failure follows from.
 
     Every second run of a stored failure gets its recipe here, so none can pass for a run of another simulator version.
-
-    Args:
-        as_new_run: Whether the caller takes the run for a new one, and stores it elsewhere. Then any version will do.
 
     Raises:
         NoSuchRun: That is not known, or does not repeat the failure.
@@ -142,20 +184,21 @@ def replayable_recipe(kept: SavedFailure, folder: Path, *, as_new_run: bool = Fa
     return kept.recipe
 
 
-def changes_for_replay(kept: SavedFailure, other_implementation: str) -> list[str]:
+def _changes_for_replay(
+    kept: SavedFailure, tested: Implementation, other_implementation: str | None
+) -> list[str]:
     """Say how the code of a replay differs from that of the failure.
 
     Raises:
         NoSuchRun: The implementation is gone.
     """
-    assert kept.recipe is not None
     if other_implementation:
         return [f"this is another implementation: {other_implementation}"]
     if kept.is_of_other_simulator:
         # That release may have recorded other files, and the run differs whether or not they have changed.
-        _refuse_missing(kept.recipe.implementation)
+        _refuse_missing(tested)
         return []
-    return changes_since(kept.recipe.implementation)
+    return changes_since(tested)
 
 
 def _refuse_missing(tested: Implementation) -> None:
@@ -201,8 +244,8 @@ REPLAY_FILE = "replay.jsonl"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Replay(ReplayPlan):
-    """A failure that was run again. Its ``request`` names the new trace.
+class Replay:
+    """A failure that was run again.
 
     Attributes:
         result: The new result.
@@ -210,32 +253,28 @@ class Replay(ReplayPlan):
         parting: The first difference between the two traces, or None.
     """
 
+    plan: ReplayPlan
     result: Result
     trace: Path
     parting: FirstDifference | None
 
+    @classmethod
+    def of(cls, plan: ReplayPlan, result: Result, trace: Path) -> Self:
+        """Compare the result of a plan with the recorded trace."""
+        parting = first_difference(trace, plan.kept.trace_digest, result)
+        return cls(plan=plan, result=result, trace=trace, parting=parting)
+
     @property
     def is_repeated(self) -> bool:
         """Whether all events and the verdict are the same."""
-        return self.parting is None and self.result.verdict.value == self.kept.verdict
-
-    @property
-    def passes_now(self) -> bool:
-        """Whether a test that did not pass has passed after a change."""
-        had_passed = self.kept.verdict == Verdict.PASSED.value
-        return (
-            bool(self.changes)
-            and not self.has_other_go
-            and self.result.verdict is Verdict.PASSED
-            and not had_passed
-        )
+        return self.parting is None and self.result.verdict.value == self.plan.kept.verdict
 
     @property
     def may_have_missed_finding(self) -> bool:
         """Whether the run of a finding went another way before its wrong step. Then a pass does not show a fix."""
-        if not self.is_of_finding or self.parting is None or self.parting.is_in_logs:
+        if not self.plan.is_of_finding or self.parting is None or self.parting.is_in_logs:
             return False
-        failure = self.kept.failure
+        failure = self.plan.kept.failure
         moment = failure.code.moment if failure and failure.code else None
         wrong_ns = moment.at_ns if moment else failure.any_evidence.rule_broken_ns if failure else None
         next_events = (*self.parting.first[:1], *self.parting.second[:1])
@@ -245,54 +284,29 @@ class Replay(ReplayPlan):
     def is_judged_earlier(self) -> bool:
         """Whether the same code did the same, and a check now fails the test before it ended at that time."""
         next_event = next(iter(self.parting.second), None) if self.parting else None
-        return (
-            not self.changes and isinstance(next_event, TestEnded) and self.result.verdict is Verdict.FAILED
-        )
+        has_failed = self.result.verdict is Verdict.FAILED
+        return not self.plan.changes and isinstance(next_event, TestEnded) and has_failed
 
 
-def replay(
-    run: SavedRun,
-    *,
-    implementation_named: str = "",
-    spec: str = "",
-    unlocked: bool = False,
-) -> Replay:
-    """Run a failure again.
-
-    Args:
-        run: The failure, or a run whose first failure is meant.
-        implementation_named: Another implementation to run it with, as the user named it.
-        spec: The same, absolute.
-        unlocked: Whether a run that was isolated may now run without isolation.
+def replay_suite(run: SavedRun, impl: str | None, *, no_isolate: bool) -> Replay:
+    """Run the failure of a suite's test again, and compare it with its trace.
 
     Raises:
         NoSuchRun: There is no failure, or too little is known of it.
         ContractError: The implementation cannot be plugged in any more.
     """
     trace = run.trace
-    failure = plan_replay(run, named=implementation_named, spec=spec)
-    if unlocked:
-        failure = failure.without_isolation()
-    request = replace(failure.request, trace_file=str(replay_file(run.path / run.selected_test)))
-    return compared(replace(failure, request=request), run_and_examine(request, failure.about), trace)
+    plan = plan_replay(run, impl, no_isolate=no_isolate)
+    request = replace(plan.request, trace_file=str(replay_file(run.path / run.selected_test)))
+    return Replay.of(plan, run_in_new_child(request, plan.about, finds_line=True), trace)
 
 
-def compared(failure: ReplayPlan, result: Result, trace: Path) -> Replay:
-    """Compare the result of a plan with the recorded trace."""
-    return Replay(
-        kept=failure.kept,
-        named=failure.named,
-        request=failure.request,
-        result=result,
-        trace=trace,
-        parting=first_difference(trace, failure.kept.trace_digest, result),
-        changes=failure.changes,
-        has_other_go=failure.has_other_go,
-    )
+def run_in_new_child(request: RunRequest, about: RunInfo, *, finds_line: bool = False) -> Result:
+    """Make a run in a runner child of its own. With ``finds_line``, a failure also gets its instrumented run.
 
-
-def run_and_examine(request: RunRequest, about: RunInfo) -> Result:
-    """Make a run in a runner child of its own, and find the line if it fails."""
+    Raises:
+        ContractError: The implementation cannot be plugged in any more.
+    """
     with closing(RunnerClient()) as child:
         child.start()
         spec = child.check(
@@ -301,7 +315,8 @@ def run_and_examine(request: RunRequest, about: RunInfo) -> Result:
             replace_persister=request.mode.replace_persister,
         )
         request = replace(request, implementation=spec)
-        return child.examine(request, child.run(request, about))
+        result = child.run(request, about)
+        return child.examine(request, result) if finds_line else result
 
 
 def replay_file(folder: Path, name: str = REPLAY_FILE) -> Path:

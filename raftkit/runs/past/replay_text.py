@@ -9,13 +9,14 @@ from raftkit.report.failure.short_failure import cause_and_code
 from raftkit.report.failure.source_listing import line_style
 from raftkit.report.reported_result import next_line
 from raftkit.report.screen.lab_output import ending, heading
-from raftkit.report.screen.terminal import open_screen
+from raftkit.report.screen.terminal import Screen, open_screen
 from raftkit.report.trace_diff import DifferenceText, describe_difference
 from raftkit.runner.repeating.recipe import SavedFailure
 from raftkit.runs.options import gotest_options, mode_options, one_test_limits
 from raftkit.runs.past.replay import Replay, ReplayPlan
 from raftkit.runs.past.test_names import test_name
 from raftkit.runs.past.text import explanation_lines
+from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import relative_path
 from raftkit.support.text import sanitize_line
 
@@ -23,20 +24,22 @@ _Line = tuple[str, str]
 UNCHANGED = "your files have not changed"
 
 
-def replay_lines(done: Replay, *, is_brief: bool) -> list[_Line]:
-    """Return the lines, with their styles.
+def show_replay(done: Replay, screen: Screen, *, may_be_brief: bool = True) -> Exit:
+    """Print how a replay has ended, and return its exit code."""
+    plan, result = done.plan, done.result
+    passes_now = plan.passes_now(result)
+    # After a fix, a terminal does without the events around the first difference, so that the first line stays visible.
+    is_brief = may_be_brief and passes_now and screen.width is not None
 
-    ``is_brief`` leaves out the events around the first difference, so that the first line stays on the screen.
-    """
-
-    kept, result = done.kept, done.result
-    passes = passing_lines(kept, is_other_run=done.may_have_missed_finding)
-    lines = [f"raftkit: {sanitize_line(done.named)}   {kept.id}, seed {kept.seed}"]
-    lines += [f"note: {sanitize_line(change)}" for change in done.changes]
-    lines += [f"warning: {sanitize_line(text)}" for text in result.warnings if done.is_of_finding]
+    lines = [f"raftkit: {sanitize_line(plan.named)}   {plan.kept.id}, seed {plan.kept.seed}"]
+    lines += [f"note: {sanitize_line(change)}" for change in plan.changes]
+    lines += [f"warning: {sanitize_line(text)}" for text in result.warnings if plan.is_of_finding]
     lines += [heading(result.part, result.title), ending(result)]
+    passes = passing_lines(plan.kept, is_other_run=done.may_have_missed_finding) if passes_now else []
     rest = _repeated(done) if done.is_repeated else _not_repeated(done, is_brief)
-    return [*(passes if done.passes_now else []), *_plain(*lines), *rest]
+    for line, style in (*passes, *_plain(*lines), *rest):
+        screen.line(line, style)
+    return Exit.PASSED if done.is_repeated else Exit.FAILED
 
 
 def passing_lines(kept: SavedFailure, *, is_other_run: bool) -> list[_Line]:
@@ -59,8 +62,8 @@ def _code_lines(done: Replay) -> list[_Line]:
 
     width = open_screen().width
     # `why` opens the recorded failure, and this one may differ.
-    lines = cause_and_code(done.result.failure, done.request.implementation, 4, width, argument=None)
-    is_same = done.is_repeated and not done.changes
+    lines = cause_and_code(done.result.failure, done.plan.request.implementation, 4, width, argument=None)
+    is_same = done.is_repeated and not done.plan.changes
     lines = lines or (explanation_lines(done.trace.parent, 4, width) if is_same else [])
     return [(line, line_style(line)) for line in (*lines, "")]
 
@@ -72,7 +75,7 @@ def _headline(result: Result) -> str:
 def _repeated(done: Replay) -> list[_Line]:
 
     result = done.result
-    what = "the same trace" if result.trace_digest else "all events that can be compared are the same"
+    what = "the same trace" if result.is_from_child else "all events that can be compared are the same"
     smaller = f"to shrink it: {shlex.join(['raftkit', 'shrink', relative_path(str(done.trace.parent))])}"
     return [
         (f"    {_headline(result)}", ""),
@@ -81,7 +84,7 @@ def _repeated(done: Replay) -> list[_Line]:
             f"REPEATED  {what}: {shlex.join(['raftkit', 'logs', relative_path(str(done.trace))])}",
             "bold green",
         ),
-        *_plain(*[smaller] * bool(done.request.suite)),  # a lab's own test has no steps to leave out
+        *_plain(*[smaller] * bool(done.plan.request.suite)),  # a lab's own test has no steps to leave out
     ]
 
 
@@ -95,7 +98,8 @@ def _was_and_now(kept: SavedFailure, result: Result) -> list[_Line]:
 def _not_repeated(done: Replay, is_brief: bool) -> list[_Line]:
 
     result = done.result
-    head = _was_and_now(done.kept, result) + _code_lines(done)
+    passes_now = done.plan.passes_now(result)
+    head = _was_and_now(done.plan.kept, result) + _code_lines(done)
     difference, lines = "the same trace, but a different verdict", []
     if done.parting is not None:
         told = describe_difference(done.parting)
@@ -103,23 +107,21 @@ def _not_repeated(done: Replay, is_brief: bool) -> list[_Line]:
         difference, lines = _difference(told), [""] if is_brief else _events(told, "before", "now")
     # After a fix, another run is what the user hopes for.
     head += [
-        (f"first difference: {difference}", "")
-        if done.passes_now
-        else (f"NOT REPEATED  {difference}", "bold red")
+        (f"first difference: {difference}", "") if passes_now else (f"NOT REPEATED  {difference}", "bold red")
     ]
     if done.is_judged_earlier:
         lines += [
             "the new run fails because this version of raftkit has new checks. Up to this failure, "
             "both runs are identical"
         ]
-    elif not (done.changes or done.request.suite):
+    elif not (done.plan.changes or done.plan.request.suite):
         lines += [f"{UNCHANGED}: does the lab read files, or print addresses?"]
-    elif not done.changes:
+    elif not done.plan.changes:
         lines += [
             f"{UNCHANGED} since the first run: to find the cause, run `raftkit test --check-determinism`"
         ]
     lines += [f"more: {shlex.join(['raftkit', 'logs', relative_path(result.trace_file)])}"]
-    return head + _plain(*lines, *([other_seeds_line(done)] if done.passes_now else []))
+    return head + _plain(*lines, *([other_seeds_line(done.plan)] if passes_now else []))
 
 
 def other_seeds_line(plan: ReplayPlan) -> str:

@@ -88,7 +88,7 @@ def _ask_a_server(spec: str, mode: RunMode) -> OptionalParts | None:
             mode=RunMode(isolate=mode.isolate, delays=False, replace_persister=mode.replace_persister),
             trace_file=str(trace),
         )
-        result = child.run(request, RunInfo(part="", title="", servers=3))
+        result = child.run(request, RunInfo(servers=3))
         events = read_trace(trace) if trace.exists() else ()
         declared = next((event.parts for event in events if type(event) is PartsDeclared), None)
     if declared is None or result.verdict is Verdict.CRASHED:
