@@ -1,22 +1,28 @@
 """Makes an item for each run: from the plan of ``raftkit test``, or from the suite files that plain pytest finds."""
 
+import os
 from collections.abc import Iterator
+from itertools import groupby
+from pathlib import Path
 from typing import Any
 
 import pytest
 
+from raftkit.course.name_filter import parse_go_pattern, parse_keywords
 from raftkit.course.names import names_of
 from raftkit.errors import SuiteError
+from raftkit.model import Profile
 from raftkit.pytest_plugin.failed_seeds import key_of_test
 from raftkit.pytest_plugin.handover import choices_of, plan_from_command
 from raftkit.pytest_plugin.items import SuiteItem
 from raftkit.pytest_plugin.messages import ItemsCollected
-from raftkit.pytest_plugin.project import refuse_other_project
+from raftkit.pytest_plugin.project import refuse_other_project, setting
 from raftkit.pytest_plugin.start_order import start_order
 from raftkit.pytest_plugin.worker import worker_of
+from raftkit.runs.profiles import is_skipped
 from raftkit.runs.test_session.plan import SessionPlan, SessionRun, result_order_key
-from raftkit.suite import Test, load_suite
-from raftkit.support.paths import relative_path
+from raftkit.suite import Test, find_tests, load_suite
+from raftkit.support.paths import relative_path, suites_dir
 
 # --- raftkit test ---
 
@@ -107,6 +113,62 @@ class SuiteFile(pytest.File):
 _HOW_TO_SKIP = (
     "raftkit read this file as a test suite. If it is not a suite, use --ignore FILE or -p no:raftkit."
 )
+
+
+def add_tests(session: pytest.Session, items: list[pytest.Item]) -> None:
+    """Add the items of the settings' tests, unless pytest has found their files by itself."""
+    found_files = {item.path.resolve() for item in items}
+    tests = find_tests(setting(session.config, "tests"), suites_dir=suites_dir())
+    for file, tests_of_file in groupby(tests, lambda test: Path(test.suite).resolve()):
+        if file not in found_files and not _is_ignored(session.config, file):
+            items += _collect(session, file, {test.id for test in tests_of_file})
+
+
+def _is_ignored(config: pytest.Config, file: Path) -> bool:
+    """Whether ``--ignore``, ``--ignore-glob`` or a conftest.py excludes a file. pytest's hook looks at no parent."""
+    ignored_paths = [Path(path).resolve() for path in config.getoption("ignore") or ()]
+    if any(file.is_relative_to(path) for path in ignored_paths):
+        return True
+    return bool(config.hook.pytest_ignore_collect(collection_path=file, config=config))
+
+
+def _collect(session: pytest.Session, file: Path, test_ids: set[str]) -> Iterator[pytest.Item]:
+    # A file outside pytest's root folder would get no name at all. These names also work as arguments.
+    if file.is_relative_to(suites_dir()):
+        node_id = f"suites/{file.relative_to(suites_dir())}"
+    else:
+        node_id = os.path.relpath(file, session.config.rootpath)
+    collector = SuiteFile.from_parent(session, path=file, nodeid=node_id)
+    items = [item for item in collector.collect() if item.run.test in test_ids]
+    # pytest counts the items of these reports.
+    report = pytest.CollectReport(collector.nodeid, "passed", longrepr=None, result=list(items))
+    session.config.hook.pytest_collectreport(report=report)
+    yield from items
+
+
+def deselect_tests(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Remove the runs that the settings' profile and filters leave out."""
+    profile = Profile(setting(config, "profile") or Profile.LAB)
+    filters = []
+    if keyword := setting(config, "k"):
+        filters.append(parse_keywords(keyword))
+    if pattern := setting(config, "run"):
+        filters.append(parse_go_pattern(pattern))
+    # As in `raftkit test`, a profile skips no test that is named by itself.
+    names = [*config.args, *(setting(config, "tests") or ())]
+    named_ids = {name.rpartition("::")[2].partition("[")[0] for name in names}
+
+    def is_left_out(item: pytest.Item) -> bool:
+        if not isinstance(item, SuiteItem):
+            return False
+        run = item.run
+        if is_skipped(profile, run.suite, run.test) and run.test not in named_ids:
+            return True
+        return not all(fits(f"{run.test} {run.title}") for fits in filters)
+
+    if left_out := [item for item in items if is_left_out(item)]:
+        config.hook.pytest_deselected(items=left_out)
+        items[:] = [item for item in items if not is_left_out(item)]
 
 
 def sort_items(config: pytest.Config, items: list[pytest.Item]) -> None:
