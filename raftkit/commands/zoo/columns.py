@@ -4,17 +4,19 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cache
 from pathlib import Path
-from threading import get_ident
+from threading import Lock
 
 from raftkit.commands.zoo.mutants import Mutant, ZooError
 from raftkit.model import MEMBERS, READS, USUAL_MODE, OracleSet, RunMode
 from raftkit.runs.chaos import ChaosOptions, draw_suite
 from raftkit.suite import Test, find_tests, load_suite, suites_dir
+from raftkit.support.files import AtomicFile
 
 LAB_PARTS = ("2A", "2B", "2C", "2D")
 LIBRARY = "library"
 DRAWN = Path(".raftkit/zoo/drawn")
 """The folder for the scenarios that are generated from seeds."""
+_WRITING = Lock()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -62,9 +64,8 @@ def _drawn(seed: int) -> tuple[Test, ...]:
     """The scenario of a seed, as a suite of its own."""
     DRAWN.mkdir(parents=True, exist_ok=True)
     path = (DRAWN / f"chaos-{seed}.yaml").absolute()  # independent of the current folder
-    draft = path.with_suffix(f".{get_ident()}")  # other threads may be reading the file
-    draft.write_text(draw_suite(ChaosOptions(), seed), encoding="utf-8")
-    draft.replace(path)
+    with _WRITING:  # all threads of a process share the temporary file
+        AtomicFile(path).write(draw_suite(ChaosOptions(), seed).encode())
     return load_suite(path).tests
 
 

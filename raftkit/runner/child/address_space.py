@@ -4,25 +4,25 @@ Growth in small steps is for the parent to see, who measures what is really used
 and the memory limit.
 """
 
-import os
 import resource
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 from raftkit.runner.request import ADDRESS_FACTOR
+from raftkit.support.processes.stats import own_address_bytes
 
 
 @contextmanager
 def bounded(growth_bytes: int) -> Iterator[Callable[[int], None]]:
     """Bound the address space while the block runs. Yield a function that allows another growth from then on."""
-    if _address_space() is None:
+    if own_address_bytes() is None:
         yield lambda _: None
         return
     soft, hard = resource.getrlimit(resource.RLIMIT_AS)
     outer_bounds = [limit for limit in (soft, hard) if limit != resource.RLIM_INFINITY]
 
     def allow(more_bytes: int) -> None:
-        now = _address_space()
+        now = own_address_bytes()
         if now is not None:
             bound = min([now + ADDRESS_FACTOR * more_bytes, *outer_bounds])
             resource.setrlimit(resource.RLIMIT_AS, (bound, hard))
@@ -32,12 +32,3 @@ def bounded(growth_bytes: int) -> Iterator[Callable[[int], None]]:
         yield allow
     finally:
         resource.setrlimit(resource.RLIMIT_AS, (soft, hard))
-
-
-def _address_space() -> int | None:
-    """How many bytes of address space this process has; None if the system does not say."""
-    try:
-        with open("/proc/self/statm", "rb") as file:
-            return int(file.read().split()[0]) * os.sysconf("SC_PAGE_SIZE")
-    except OSError:
-        return None

@@ -7,6 +7,7 @@ import subprocess
 import sys
 import time
 from dataclasses import dataclass
+from typing import Literal
 
 _USES_PROC = sys.platform == "linux"
 if not _USES_PROC:
@@ -115,7 +116,7 @@ def _has_runnable_thread(pid: int) -> bool:
     return any(_stat(int(thread))[:1] == [b"R"] for thread in threads)
 
 
-def _stat(pid: int) -> list[bytes]:
+def _stat(pid: int | Literal["self"]) -> list[bytes]:
     """The fields of /proc/PID/stat from the state on; none if there is no such file."""
     try:
         with open(f"/proc/{pid}/stat", "rb", buffering=0) as file:
@@ -142,3 +143,9 @@ def own_resident_bytes() -> int:
     """The resident memory of this process; 0 if it cannot be measured."""
     sample = sample_of(os.getpid())
     return sample.resident_bytes if sample else 0
+
+
+def own_address_bytes() -> int | None:
+    """The address space of this process; None if the system does not say."""
+    fields = _stat("self")
+    return int(fields[20]) if fields else None
