@@ -199,7 +199,7 @@ def run_tests(
     options = Options(
         names=names,
         default_names=default_names,
-        storms_last=wants_all_tests,
+        wants_all_tests=wants_all_tests,
         implementation=suite.impl,
         seeds=seeds,
         runs_pinned_seeds=runs_pinned_seeds,

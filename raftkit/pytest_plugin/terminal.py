@@ -71,7 +71,7 @@ def print_summary(terminal_reporter: Any, results: SessionResults) -> None:
     from raftkit.report.screen.console import last_line, table
 
     plan = results.ledger.plan
-    run_results = results.ledger.results
+    run_results = list(results.ledger.complete.values())
     ending = results.outcome.ending
     verdict_line = last_line(
         ending, run_results, results.settings.title, plan.seeds_phrase, results.outcome.wall_seconds

@@ -145,20 +145,24 @@ class PytestWorker:
             self._has_checked_implementation = True
 
     def _run_and_explain(self, position: int, request: RunRequest) -> Result:
-        def send_verdict(failure: Result) -> None:
-            # The search for the cause may be slow, or may kill this process. Neither must cost the verdict.
+        """Return the complete result. A failure is also sent ahead, before each of the two searches for its cause.
+
+        Either search may be slow, or may kill this process. The controller then keeps the last form that it has got.
+        """
+
+        def send_ahead(failure: Result) -> None:
             self.send(RunResult(position=position, result=failure, awaits_cause=True))
 
         run = self.plan.runs[position]
         run_info = RunInfo(part=run.part, title=run.title, servers=run.servers)
-        result = self._child.run(request, run_info, on_log=self._on_log, on_failure=send_verdict)
+        result = self._child.run(request, run_info, on_log=self._on_log, on_failure=send_ahead)
         if self._determinism_check is not None:
             result = self._determinism_check.judge(request, run_info, result)
         if not result.verdict.is_failure:
             return result
 
-        # Mostly the verdict has been sent already, but not if the child has hung or died. Twice does no harm.
-        send_verdict(result)
+        # This form has the cause that the trace shows. If the child has hung or died, it is the first of all.
+        send_ahead(result)
         if self._settings.examines_later:
             return marked_unexamined(request, result)
         try:

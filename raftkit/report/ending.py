@@ -6,6 +6,14 @@ A command only gathers facts in a :class:`CommandEnding`. The last line, the exi
 Exit code 0 means that a test has passed, and that nothing was proved against the implementation. So a command fails
 with a confirmed finding, even if every run has passed. ``raftkit/runs/batch/tally/findings.py`` decides that.
 
+Every change must keep these invariants:
+
+- The verdict follows from the fields of ``CommandEnding`` alone, so a command can ask for it at any time.
+- Each planned run is in exactly one of the ``Counts``.
+- No trouble, such as an error of raftkit or a lost report, turns a failure into a doubt. It only prevents a pass.
+- Only a closed output, or a signal that has cost runs, goes before a failure: the command is then interrupted.
+- The exit code follows from the verdict, except that an implementation that cannot be loaded is always a usage error.
+
 No part passes if an inference has excused all of its tests, except for the few storms and scenarios that ``raftkit
 test`` adds by itself. A safety rule that breaks in the run that learns names fails the command. In ``gotest``, only
 two leaders in a term and two commands at an index count there, since a lab's tester may have its own rules for gaps
@@ -84,6 +92,7 @@ class Counts:
     @classmethod
     def of(cls, verdicts: Counter[Verdict], *, excused: int, missing: int) -> Self:
         """Count runs by their verdicts. The ``excused`` ones are among those that are not applicable."""
+        # NOT_RUN is among the failing verdicts, because its seed has exceeded the total limit. It has its own count.
         over_limit = verdicts[Verdict.NOT_RUN]
         return cls(
             passed=verdicts[Verdict.PASSED],
@@ -195,7 +204,7 @@ class CommandEnding:
         if self.is_under_way:
             return RunVerdict.INCOMPLETE
         if self.refusal and not counts.made:
-            return RunVerdict.EMPTY
+            return RunVerdict.EMPTY  # after a refusal in mid-session, the earlier runs still count
         # Once every run has its verdict, a signal only cuts the search for causes short.
         has_runs_left = counts.missing or self.is_endless or not counts.made
         if self.has_lost_output or (self.was_signalled and has_runs_left):

@@ -5,6 +5,12 @@ Mostly the first try counts. A try is dropped for one of three reasons:
 1. A message has field names that raftkit does not know. A side run learns what they mean, and the test begins again.
 2. The try had slow places, and failed in a way that slowness can excuse. The test begins again without them.
 3. An oracle has missed a save, but a copy of the server does not confirm that. The test begins again.
+
+Every change must keep these invariants:
+
+- A dropped try leaves no verdict and no trace. It only changes what the next try begins with.
+- The verdict is that of the try that counts. Nothing after ``on_failure`` changes it: explaining and side runs only
+  add a cause, warnings, or the failure of a side run, which has a field of its own.
 """
 
 import os
@@ -39,7 +45,7 @@ OnFailure = Callable[[Result], None]
 
 
 def run_and_explain(
-    asked: RunRequest,
+    original: RunRequest,
     *,
     on_log: OnLog | None = None,
     on_failure: OnFailure | None = None,
@@ -57,26 +63,33 @@ def run_and_explain(
     Raises:
         ContractError: The implementation cannot be plugged in.
     """
-    test = find_test(asked)
-    if asked.location.path.name == WATCHING_ADAPTER_FILE and not asked.conditions.is_trial:
+    test = find_test(original)
+    if original.location.path.name == WATCHING_ADAPTER_FILE and not original.conditions.is_trial:
         raise ContractError(
             f"{WATCHING_ADAPTER_FILE} is left over from a `raftkit new` that was killed, and cannot be tested",
             advice="run `raftkit new --adapter .` again, which removes it",
         )
-    if is_learning(asked):
-        asked, test = as_learning_run(asked, test)
+    if is_learning(original):
+        original, test = as_learning_run(original, test)
     # The user may have named a service for a test of its Raft, or a Raft for a test of a service.
-    request = asked.fitted(has_clerks=test.clerks > 0)
+    request = original.fitted(has_clerks=test.clerks > 0)
     lessons = Lessons.for_test(request, test)
     _remove_old_states(request)
 
-    request = _prepare_single_try(request, test, lessons)  # only for a debugger or a continuation
+    # A debugger would stop at each breakpoint of a dropped try, and a continuation would branch off from the wrong run.
+    # So for these two, side runs first find out which try will count.
+    if isinstance(request.purpose, ForDebugger):
+        for learning_test in lessons.tests:
+            lessons.learn(learning_test)
+    if isinstance(request.purpose, ForDebugging) or isinstance(request.change, Continuation):
+        request = _rehearse_pauses(request, test)
+
     missed_saves = missed_saves or MissedSaves()
     request, ended = _try_until_one_counts(request, test, lessons, missed_saves, on_log, instruments)
     result = _with_cause(request, test, ended, on_failure)
     result = _with_side_runs(result, request, lessons)
     result = _with_version_note(result, test)
-    return _with_stand_in_warning(result, asked, request)
+    return _with_stand_in_warning(result, original, request)
 
 
 def _try_until_one_counts(
@@ -107,21 +120,15 @@ def _try_until_one_counts(
         drop_try()
 
 
-def _prepare_single_try(request: RunRequest, test: Test, lessons: Lessons) -> RunRequest:
-    """Find out beforehand which try will count, if the run must be that one from its start.
-
-    A debugger would stop at each breakpoint of a dropped try, and a continuation would branch off from the wrong run.
-    """
-    if isinstance(request.purpose, ForDebugger):
-        for learning_test in lessons.tests:
-            lessons.learn(learning_test)
-    must_count = isinstance(request.purpose, ForDebugging) or isinstance(request.change, Continuation)
-    if must_count and seed_of_places(request, test) is not None:
-        with side_run():
-            undisturbed = run_and_explain(request.varied(change=None))
-        if not undisturbed.slow_ns:
-            return request.under(pauses=PauseChoice.NONE)
-    return request
+def _rehearse_pauses(request: RunRequest, test: Test) -> RunRequest:
+    """Return the request without pauses if the try that counts has none. To find out, make the whole run once."""
+    if seed_of_places(request, test) is None:
+        return request  # this seed injects no pauses anyway
+    with side_run():
+        rehearsal = run_and_explain(request.varied(change=None))
+    if rehearsal.slow_ns:
+        return request
+    return request.under(pauses=PauseChoice.NONE)
 
 
 def _with_cause(request: RunRequest, test: Test, ended: EndedRun, on_failure: OnFailure | None) -> Result:
@@ -158,11 +165,11 @@ def _with_version_note(result: Result, test: Test) -> Result:
     return _with_warning(result, note)
 
 
-def _with_stand_in_warning(result: Result, asked: RunRequest, fitted: RunRequest) -> Result:
+def _with_stand_in_warning(result: Result, original: RunRequest, fitted: RunRequest) -> Result:
     """Warn if the user's code lacks the half that the test is about, so that raftkit's own has run."""
-    if fitted.implementation == asked.implementation:
+    if fitted.implementation == original.implementation:
         return result
-    service = asked.location.service
+    service = original.location.service
     if service is None and not has_own_service(fitted.location):
         warning = "no key/value service was found beside this Raft, so raftkit's own service runs on it"
         return _with_warning(result, warning)

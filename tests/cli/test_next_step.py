@@ -44,7 +44,7 @@ def command_of(line: str) -> str:
 @pytest.mark.parametrize(
     ("changes", "command"),
     [
-        ({"storms_last": True}, "stress --impl reference --for 5m"),
+        ({"wants_all_tests": True}, "stress --impl reference --for 5m"),
         (
             {"name_filter": bool, "filter_options": ("-k", "a or b")},
             "stress -k 'a or b' --impl reference --for 5m",

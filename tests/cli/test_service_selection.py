@@ -43,7 +43,7 @@ def options_of(files: str, arguments: str, monkeypatch: pytest.MonkeyPatch) -> O
 
 
 @pytest.mark.parametrize(
-    ("files", "arguments", "named", "first", "last", "storms_last"),
+    ("files", "arguments", "named", "first", "last", "wants_all_tests"),
     [
         ("kv.py", "", "kv.py", "TestBasic3A", "AimedKV4", True),
         ("kv.py", "--no-storm", "kv.py", "TestBasic3A", "3B", False),
@@ -62,15 +62,15 @@ def test_the_tests_choose_the_half(
     named: str,
     first: str,
     last: str,
-    storms_last: bool,
+    wants_all_tests: bool,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     options = options_of(files, arguments, monkeypatch)
     selection = select_tests(options)
-    assert (selection.implementation, selection.tests[0].id, options.storms_last) == (
+    assert (selection.implementation, selection.tests[0].id, options.wants_all_tests) == (
         named,
         first,
-        storms_last,
+        wants_all_tests,
     )
     assert selection.tests[-1].id.endswith(last)
 

@@ -3,7 +3,10 @@
 from itertools import permutations
 
 from raftkit.model import SECOND, Result, Verdict
-from raftkit.runs.batch.record.result_order import ResultOrder
+from raftkit.runs.test_session.ledger import Ledger
+from raftkit.runs.test_session.plan import SessionPlan
+
+NO_PLAN = SessionPlan(seeds=[])
 
 
 def result(
@@ -18,12 +21,12 @@ RESULTS = [result("a", 40), result("b", 50, Verdict.FAILED), result("c", 30), re
 
 
 def settle(order: tuple[int, ...], total_seconds: int) -> list[tuple[str, Verdict, float]]:
-    ledger = ResultOrder(total_seconds * SECOND)
+    ledger = Ledger(NO_PLAN, total_seconds * SECOND)
     settled: list[int] = []
     for index in order:
-        settled += ledger.add(index, RESULTS[index])
+        settled += ledger.add(index, RESULTS[index]).judged
     assert settled == [0, 1, 2, 3]
-    return [(r.id, r.verdict, r.lab_seconds) for r in ledger.final.values()]
+    return [(r.id, r.verdict, r.lab_seconds) for r in ledger.judged.values()]
 
 
 def test_results_are_settled_in_suite_order_whatever_the_order_of_arrival() -> None:
@@ -55,39 +58,39 @@ def test_a_sum_that_just_reaches_the_total_has_not_crossed_it() -> None:
 
 
 def test_each_seed_has_an_account_of_its_own() -> None:
-    ledger = ResultOrder(60 * SECOND)
+    ledger = Ledger(NO_PLAN, 60 * SECOND)
     for order, seed in enumerate((1, 1, 2)):
         ledger.add(order, result("a", 40, seed=seed))
 
-    assert [r.verdict for r in ledger.final.values()] == [Verdict.PASSED, Verdict.TIMED_OUT, Verdict.PASSED]
-    assert list(ledger.closed_accounts) == ["1"]
+    assert [r.verdict for r in ledger.judged.values()] == [Verdict.PASSED, Verdict.TIMED_OUT, Verdict.PASSED]
+    assert list(ledger.accounts_over_limit) == ["1"]
 
 
 def test_storms_and_chaos_take_no_time_from_the_lab_and_chaos_has_twice_as_much() -> None:
-    ledger = ResultOrder(60 * SECOND)
+    ledger = Ledger(NO_PLAN, 60 * SECOND)
     parts = ("2A", "storm", "chaos", "chaos", "chaos")
     for order, part in enumerate(parts):
         ledger.add(order, result("a", 50, part=part))
 
-    assert [r.verdict for r in ledger.final.values()] == [Verdict.PASSED] * 4 + [Verdict.TIMED_OUT]
-    assert "reached its total limit of 120 s" in ledger.final[4].reason
+    assert [r.verdict for r in ledger.judged.values()] == [Verdict.PASSED] * 4 + [Verdict.TIMED_OUT]
+    assert "reached its total limit of 120 s" in ledger.judged[4].reason
 
 
 def test_a_run_that_is_cut_short_settles_what_it_has() -> None:
-    ledger = ResultOrder(600 * SECOND)
+    ledger = Ledger(NO_PLAN, 600 * SECOND)
     ledger.add(2, RESULTS[2])
 
     assert list(ledger.known) == [2]
-    assert not ledger.final
-    assert ledger.close() == [2]
+    assert not ledger.judged
+    assert ledger.close().judged == [2]
 
 
 def test_the_reason_names_the_limit_and_how_to_change_it() -> None:
-    ledger = ResultOrder(30 * SECOND)
+    ledger = Ledger(NO_PLAN, 30 * SECOND)
     ledger.add(0, RESULTS[0])
     ledger.add(1, RESULTS[1])
 
-    assert ledger.final[0].reason == (
+    assert ledger.judged[0].reason == (
         "the run reached its total limit of 30 s in this test (--total-limit changes it)"
     )
-    assert ledger.final[1].reason == "not run: the run reached its total limit of 30 s in a"
+    assert ledger.judged[1].reason == "not run: the run reached its total limit of 30 s in a"

@@ -38,13 +38,13 @@ def ending(**more):
     ],
 )
 def test_a_death_counts_only_if_the_implementation_ran_in_that_process(isolate, code, verdict, kind):
-    result = ending(mode=RunMode(isolate=isolate)).died(DeadChild(code))
+    result = ending(mode=RunMode(isolate=isolate)).for_death(DeadChild(code))
     assert (result.verdict, result.failure.kind) == (verdict, kind)
 
 
 @pytest.mark.parametrize("limit", LimitHit)
 def test_a_limit_counts_unless_raftkit_or_the_machine_has_reached_it(limit):
-    verdict = ending().struck(limit, DeadChild()).verdict
+    verdict = ending().for_limit(limit, DeadChild()).verdict
     assert (verdict is Verdict.ERROR) == (
         limit in (LimitHit.HARNESS, LimitHit.HARNESS_STUCK, LimitHit.STARVED)
     )
@@ -55,13 +55,13 @@ def test_a_limit_counts_unless_raftkit_or_the_machine_has_reached_it(limit):
 def test_what_an_explanation_uses_does_not_count(limit):
     explaining = ending()
     explaining.begin_explaining()
-    assert explaining.struck(limit, DeadChild()).failure.kind == "HarnessFault"
+    assert explaining.for_limit(limit, DeadChild()).failure.kind == "HarnessFault"
 
 
 def test_the_failure_is_at_the_last_step_of_the_trace(tmp_path):
     trace = tmp_path / "trace.jsonl"
     trace.write_text('{"event":"step_began","at_ns":7,"step":"4.2","line":31,"text":"sleep"}\n')
-    where = ending(trace_file=str(trace)).died(DeadChild()).failure.where
+    where = ending(trace_file=str(trace)).for_death(DeadChild()).failure.where
     assert (where.step, where.line, where.at_ns) == ("4.2", 31, 7)
 
 

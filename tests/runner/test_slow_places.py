@@ -18,8 +18,8 @@ from raftkit.model.slow_places import SLOWNESS
 from raftkit.runner import RunRequest
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.deciding_run import run_and_explain
+from raftkit.runner.judging.total_limit import TotalLimit
 from raftkit.runner.setup.slow_runs import begin_slow_places
-from raftkit.runs.batch.record.result_order import ResultOrder
 from raftkit.suite import find_tests, load_suite, suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.trace import FaultBegan, FaultEnded, Held, SaveFailed, ServerCrashed, read_trace
@@ -209,10 +209,9 @@ def test_all_pauses_lie_within_the_fault_which_heal_ends(runs):
 def test_slow_time_counts_for_no_limit(runs):
     made = runs(raft(), f"[{STARTS}, heal, {{sleep: 100ms}}]", limits=Limits(test_ns=SECOND // 2))
     results = [result for result, _ in made]
-    longest, order = max(results, key=lambda each: each.lab_ns), ResultOrder(SECOND // 2)
-    order.add(0, longest)
+    longest = max(results, key=lambda each: each.lab_ns)
     assert longest.lab_ns > SECOND // 2
-    assert {each.verdict for each in (*results, order.final[0])} == {Verdict.PASSED}
+    assert {each.verdict for each in (*results, TotalLimit(SECOND // 2).judge(longest))} == {Verdict.PASSED}
 
 
 @pytest.mark.parametrize(

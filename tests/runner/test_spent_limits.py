@@ -35,7 +35,7 @@ def test_a_flood_explains_only_a_limit_that_it_can_use_up(tmp_path, limit, is_to
         trace_file=str(trace),
     )
     child = Mock(cpu_seconds=0, resident_bytes=0, fault_text="", last_output="")
-    failure = AbnormalResult(request, RunInfo(part="a", title="", servers=3)).struck(limit, child).failure
+    failure = AbnormalResult(request, RunInfo(part="a", title="", servers=3)).for_limit(limit, child).failure
     assert ("server 0 sent server 1 the same ping 200 times" in failure.observed) is is_told
 
 

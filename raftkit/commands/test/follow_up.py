@@ -64,7 +64,7 @@ def _find_needed_faults(results: SessionResults, jobs: int | None, warn: Callabl
         return
     from raftkit.commands.needs.session import find_needs  # slow to import
 
-    run_results = results.ledger.results
+    run_results = results.ledger.complete.values()
     events = sum(result.counted_events for result in run_results)
     find_needs(results.settings.folder, defects, jobs, warn, runs=len(run_results), events=events)
     results.write_draft()
@@ -86,6 +86,6 @@ def _has_reached_max_failures(options: Options, results: SessionResults) -> bool
     """Whether ``-x`` or ``--maxfail`` says to stop, in a session that has failed."""
     if not options.max_failures:
         return False
-    failed_runs = sum(has_folder(result) for result in results.ledger.results)
+    failed_runs = sum(has_folder(result) for result in results.ledger.complete.values())
     # A safety rule that is broken outside the tests fails the session without a failed run.
     return max(failed_runs, 1) >= options.max_failures

@@ -71,7 +71,7 @@ def options_to_repeat(entry: FailedRuns, options: Options) -> Options:
         options,
         names=entry.failed_tests,
         implementation=options.implementation or entry.implementation,
-        storms_last=False,
+        wants_all_tests=False,
         seeds=entry.seeds,
         runs_pinned_seeds=False,
         limits=with_changes(entry.limits, options.limits),
@@ -127,7 +127,7 @@ def remember_failed(
 def _arguments(options: Options, implementation: str) -> list[str]:
     """Return the arguments that run all tests of this session again, with new seeds."""
     arguments = [*options.names, *options.filter_options]
-    if not options.names and options.name_filter is None and not options.storms_last:
+    if not options.names and options.name_filter is None and not options.wants_all_tests:
         arguments.append("--no-storm")
     arguments += ["--impl", implementation]
     if len(options.seeds) > 1:

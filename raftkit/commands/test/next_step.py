@@ -50,7 +50,7 @@ def _service_left_out(options: Options) -> str:
     from raftkit.runs.options import run_options
     from raftkit.support.paths import impls_dir
 
-    if options.names or KV in options.default_names or not options.storms_last:
+    if options.names or KV in options.default_names or not options.wants_all_tests:
         return ""
     try:
         named = name_for_tests(options.implementation, service=True)
@@ -74,7 +74,7 @@ def _storms_left_out(options: Options, implementation: str) -> str:
     parts = {
         "" if service_part(name) else part_named(name) for name in options.names or options.default_names
     }
-    if options.storms_last or options.name_filter is not None or STORM in map(str.lower, options.names):
+    if options.wants_all_tests or options.name_filter is not None or STORM in map(str.lower, options.names):
         return ""
     if max(parts) < "2B":  # every storm builds on it, and reading the storms takes time
         return ""

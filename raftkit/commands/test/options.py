@@ -23,8 +23,8 @@ class Options:
     Attributes:
         names: The arguments, which name tests, such as ["2A", "my.yaml"].
         default_names: The tests to run without ``names``: those of the project's settings, or the lab's parts.
-        storms_last: Whether the user wants all tests. Then the lab's come first, and the chaos tests (*storms* and
-            named scenarios) run only if those pass.
+        wants_all_tests: Whether the user has narrowed the tests neither by name nor by an option. Then the lab's come
+            first, the chaos tests (*storms* and named scenarios) run if those pass, and some passes are checked.
         implementation: The value of ``--impl``, or None for the implementation in the current folder.
         runs_pinned_seeds: Whether tests also get their pinned seeds: neither ``--seed`` nor ``--seeds`` was given.
         jobs: The number of workers, or None to let raftkit choose.
@@ -38,7 +38,7 @@ class Options:
 
     names: list[str]
     default_names: list[str] = field(default_factory=lambda: list(PARTS))
-    storms_last: bool = False
+    wants_all_tests: bool = False
     implementation: str | None
     seeds: list[int]
     runs_pinned_seeds: bool = False
@@ -91,7 +91,7 @@ class Options:
     @property
     def checks_some_passes(self) -> bool:
         """Whether at least a sample of them is. Whoever asks for all tests wants no quick answer, and gets that."""
-        return self.checks_every_pass or self.storms_last
+        return self.checks_every_pass or self.wants_all_tests
 
 
 def _absolute(path: Path | None) -> Path | None:

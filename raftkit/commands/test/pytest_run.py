@@ -32,13 +32,23 @@ def run_pytest(handover: Handover, reporter: Reporter, *, jobs: int, max_failure
         return int(pytest.main(_pytest_arguments(jobs, max_failures), plugins=[handover, reporter]))
 
 
-def results_of(handover: Handover, *, was_interrupted: bool = False) -> SessionResults | None:
-    """Return the closed results, or None if pytest has ended before it configured its plugins."""
+def results_of(handover: Handover) -> SessionResults | None:
+    """Return the results, or None if pytest has ended before it configured its plugins."""
+    controller = controller_of(handover.config) if handover.config else None
+    return controller.results if controller else None
+
+
+def close_interrupted(handover: Handover) -> SessionResults:
+    """Close the results after Ctrl-C, which may have kept pytest from doing so, and return them.
+
+    Raises:
+        KeyboardInterrupt: It came before pytest had started, so there is nothing to report.
+    """
     controller = controller_of(handover.config) if handover.config else None
     if controller is None:
-        return None
-    if was_interrupted:
-        controller.close(is_interrupted=True)
+        raise KeyboardInterrupt
+    controller.close(is_interrupted=True)
+    assert controller.results is not None, "an interrupted session always gets a record"
     return controller.results
 
 

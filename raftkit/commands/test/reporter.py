@@ -49,7 +49,7 @@ class Reporter:
             implementation=_implementation_title(options, selection),
             seeds=[*plan.pinned_seeds, *options.seeds],
             quiet=options.quiet,
-            storms_last=options.storms_last,
+            storms_last=options.wants_all_tests,
             in_full=options.verbose,
             missing=selection.missing_parts,
             height=size.lines if size else None,
@@ -175,7 +175,7 @@ class Reporter:
             durations = duration_lines(results.ledger.runs_and_results, self._options.durations)
         self._console.summary(
             ending,
-            results.ledger.results,
+            list(results.ledger.complete.values()),
             seeds=self._seeds_phrase,
             wall_seconds=command_seconds(),
             next_step=next_step,

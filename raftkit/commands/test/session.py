@@ -6,7 +6,7 @@ from raftkit.commands.test.follow_up import follow_up
 from raftkit.commands.test.last_failed import remember_failed
 from raftkit.commands.test.next_step import next_step
 from raftkit.commands.test.options import Options
-from raftkit.commands.test.pytest_run import results_of, run_pytest
+from raftkit.commands.test.pytest_run import close_interrupted, results_of, run_pytest
 from raftkit.commands.test.reporter import Reporter
 from raftkit.commands.test.selection import Selection, count_jobs, make_plan, select_tests
 from raftkit.contract import locate
@@ -53,9 +53,9 @@ def run_session(options: Options) -> int:
 
         # No run is under way any more, so a further Ctrl-C could only cost the reports and the last screen.
         with defer_interrupt(lambda: None):
-            results = results_of(handover, was_interrupted=was_interrupted)
-            if results is None:
-                raise KeyboardInterrupt  # it came before pytest had started, so there is nothing to report
+            if was_interrupted:
+                results = close_interrupted(handover)
+            assert results is not None
             _conclude(options, selection, results, reporter)
             return results.outcome.ending.exit_code
 
@@ -88,13 +88,10 @@ def _conclude(options: Options, selection: Selection, results: SessionResults, r
         results.final_reports.add(
             OutputFile(options.junit, JUNIT_REPORT), partial(junit_report, results, selection.tests)
         )
-    # A report that cannot be written changes the verdict, so the reports come before the screen.
-    results.final_reports.write()
-    reporter.print_last_screen(results, suggest_next_step=partial(_next_step, options, selection))
-    if outcome.refusal:
-        _show_refusal(outcome.refusal, selection.implementation)
-    # A closed output changes the verdict too. This writes nothing unless that has happened just now.
-    results.final_reports.write()
+    with results.final_reports.around_last_screen():
+        reporter.print_last_screen(results, suggest_next_step=partial(_next_step, options, selection))
+        if outcome.refusal:
+            _show_refusal(outcome.refusal, selection.implementation)
 
 
 def _next_step(options: Options, selection: Selection) -> str:

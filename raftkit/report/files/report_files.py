@@ -1,7 +1,7 @@
 """Writes the reports of a command when it has ended, so that all of them have the same ending."""
 
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 
 from raftkit.report.ending import CommandEnding
@@ -38,6 +38,17 @@ class ReportFiles:
         self._reports.append(_Report(file, content))
         # What goes into a pipe cannot be corrected, so it is written last.
         self._reports.sort(key=lambda report: report.file.is_stream)
+
+    @contextmanager
+    def around_last_screen(self) -> Iterator[None]:
+        """Write the reports before a block that prints the verdict, and correct them after it if necessary.
+
+        Each of the two can change the verdict that the other states. A command has not passed without its reports, so
+        they come first. If the screen then finds its output closed, the command counts as interrupted.
+        """
+        self.write()
+        yield
+        self.write()
 
     def write(self) -> None:
         """Write each report that lacks the present ending. If one is lost, the others are corrected."""

@@ -1,4 +1,15 @@
-"""How a test ended whose child could not say so itself: verdict, reason and evidence."""
+"""Makes the result of a run whose runner child could not send one: its verdict, its reason and its evidence.
+
+The parent knows only how the process ended, so the question is always who is to blame:
+
+- A verdict counts against the implementation only if the child died while the implementation could run in it, if
+  something else than raftkit wrote to the child's pipe, or if the run exceeded one of the test's own limits.
+- Everything else is ``Verdict.ERROR``, which never counts against an implementation: a limit on raftkit's own work, an
+  exception in raftkit, a fault of the machine, and a child that does not start.
+- No result from here is a pass, and none has a digest. ``Result.is_from_child`` relies on that.
+
+``client.py`` may still replace such a result: by a failure that the child had sent before, or by a second run.
+"""
 
 import time
 from dataclasses import replace
@@ -56,8 +67,9 @@ class AbnormalResult:
         self._is_explaining = True
         return replace(EXPLAINING_LIMITS, idle_seconds=self.request.limits.idle_seconds)
 
-    def died(self, process: Process) -> Result:
+    def for_death(self, process: Process) -> Result:
         """The process ended in the middle of the test."""
+        # Its pipe has closed. It gets a moment to exit, so that the code is its own and not that of our kill.
         code = process.end(patience_seconds=1.0)
         how = "the process was killed" if code < 0 else "the process ended during the test"
         reason = f"{how}: {describe_exit_code(code)}"
@@ -66,7 +78,7 @@ class AbnormalResult:
                 fault = MachineFault(
                     f"raftkit's own process was killed: {describe_exit_code(code)}", advice=FREE_MEMORY
                 )
-                return self.stopped(fault, process, evidence=killed(code))
+                return self.for_machine_fault(fault, process, evidence=killed(code))
             return self._ours(f"raftkit's own process has ended: {reason}", self._details(process), process)
         failure = Failure(
             kind="ProcessDied",
@@ -80,28 +92,30 @@ class AbnormalResult:
         )
         return self._result(Verdict.CRASHED, reason, failure, process)
 
-    def struck(self, strike: LimitHit, process: Process, activity: Activity = Activity.TEST) -> Result:
+    def for_limit(self, limit_hit: LimitHit, process: Process, activity: Activity = Activity.TEST) -> Result:
         """A limit struck; the child has written down its stacks and is dead by now."""
-        is_spent = strike in (LimitHit.CPU, LimitHit.MEMORY, LimitHit.HARNESS)
+        is_spent = limit_hit in (LimitHit.CPU, LimitHit.MEMORY, LimitHit.HARNESS)
         if is_spent and self._is_explaining:
+            # The verdict has been sent. The client keeps that, and quotes this reason in a warning.
             return self._ours(f"it needed more than {limits_text(EXPLAINING_LIMITS)}", "", process)
-        if strike is LimitHit.HARNESS_STUCK:
+        if limit_hit is LimitHit.HARNESS_STUCK:
             return self._ours(
                 "raftkit's own process has stopped making progress", self._details(process), process
             )
-        if strike is LimitHit.HARNESS and activity is Activity.SIDE_RUN:
+        if limit_hit is LimitHit.HARNESS and activity is Activity.SIDE_RUN:
             failure = replace(self._side_run_grew(), details=self._details(process))
             return self._result(Verdict.ERROR, failure.summary, failure, process)
-        if strike is LimitHit.HARNESS and self._is_preparing(activity):
+        if limit_hit is LimitHit.HARNESS and self._is_preparing(activity):
             failure = self._preparation_grew()
             return self._result(Verdict.ERROR, failure.summary, failure, process)
-        if strike is LimitHit.HARNESS:
+        if limit_hit is LimitHit.HARNESS:
             verdict, failure = self._harness_grew()
         else:
             grown_bytes = process.resident_bytes - self._memory_at_start
-            error = limit_failure(strike.value, self.request.limits, grown_bytes, self._wall_seconds)
+            error = limit_failure(limit_hit.value, self.request.limits, grown_bytes, self._wall_seconds)
             verdict, failure = error.verdict, error.failure
         failure = replace(failure, details=self._details(process))
+        # A flood of messages uses up any of these limits, and tells the user more than the limit does.
         if is_spent and (flood := LastEvents(self.request.trace_file).flood(self.request.mode.clock_factor)):
             advice = (
                 "find the loop that resends without waiting, and find out why it never ends; `raftkit "
@@ -147,7 +161,7 @@ class AbnormalResult:
             advice="look for work or data that grows without bound, or raise --cpu-limit and --memory-limit",
         )
 
-    def noise(self, what: str, process: Process) -> Result:
+    def for_invalid_frame(self, what: str, process: Process) -> Result:
         """Something that is no frame came over the child's pipe."""
         process.end()
         reason = "the implementation wrote to a file descriptor that belongs to raftkit"
@@ -161,17 +175,19 @@ class AbnormalResult:
         )
         return self._result(Verdict.CRASHED, reason, failure, process)
 
-    def broken(self, text: str, process: Process) -> Result:
+    def for_internal_error(self, text: str, process: Process) -> Result:
         """Raftkit's own code raised in the child."""
         process.end()
         return self._ours("raftkit itself failed while it ran this test", text, process)
 
-    def stopped(self, fault: MachineFault, process: Process, evidence: Evidence | None = None) -> Result:
+    def for_machine_fault(
+        self, fault: MachineFault, process: Process, evidence: Evidence | None = None
+    ) -> Result:
         """The machine has stopped the child's work."""
         process.end()
         return self._result(Verdict.ERROR, fault.message, replace(fault.failure, evidence=evidence), process)
 
-    def never_started(self, text: str) -> Result:
+    def for_failed_start(self, text: str) -> Result:
         """No child could be started, twice."""
         return self._ours("the process that runs tests could not be started", text, None)
 

@@ -8,6 +8,15 @@ several cores at once, gets at least 5 s of real time.
 
 Within a session, each answer is about the session's version of the code and the suites. After a change, each request is
 cancelled with ``SourceChanged``; see ``raftkit/runner/repeating/one_version.py``.
+
+One call of ``run`` may make a run several times. Each level repeats it for a reason that only that level can see:
+
+1. ``run`` sees how a child has ended. It repeats a run once if its process was killed, because the machine may have
+   done that, and once if the side run that learns names has exceeded its limits.
+2. ``_ask`` sees the files. It asks again if one was written meanwhile, but still has its old contents.
+3. The child sees the events, and drops the tries that do not count; see ``raftkit/runner/deciding_run.py``.
+
+A command that a child has not acknowledged has not begun. So sending it to a new child repeats nothing.
 """
 
 import os
@@ -23,7 +32,7 @@ from typing import Any
 from raftkit.errors import ContractError, MachineFault, NoIsolation
 from raftkit.errors import RunCancelled as RunCancelled
 from raftkit.model import Result, Verdict
-from raftkit.runner.child import abnormal_result
+from raftkit.runner.child.abnormal_result import IN_SIDE_RUN, AbnormalResult, RunInfo
 from raftkit.runner.child.messages import (
     CheckCommand,
     CheckFieldsCommand,
@@ -47,7 +56,7 @@ from raftkit.runner.child.messages import (
 )
 from raftkit.runner.child.process import GOODBYE_SECONDS, USUAL_HASHES, Process, can_copy
 from raftkit.runner.child.template import copy_as_template
-from raftkit.runner.child.watchdog import CHECK_LIMITS, LimitHit, Watchdog, harness_limits
+from raftkit.runner.child.watchdog import CHECK_LIMITS, Watchdog, harness_limits
 from raftkit.runner.explaining.examining_limits import (
     EXAMINING_FACTOR,
     EXAMINING_SECONDS,
@@ -184,16 +193,15 @@ class RunnerClient:
             ContractError: It cannot be plugged in.
             NoIsolation: It must be isolated, and this machine cannot do that.
         """
-        about = abnormal_result.RunInfo(part="", title="", servers=0)
+        run_info = RunInfo()
         # This request is never sent. It gives the watchdog its limits, and describes a child that hangs or dies.
         limits_only = RunRequest(
             suite="", test="", implementation=implementation, seed=0, limits=CHECK_LIMITS
         )
-        answer = self._ask(CheckCommand(implementation, isolate, replace_persister), limits_only, about, None)
+        command = CheckCommand(implementation, isolate, replace_persister)
+        answer = self._ask(command, limits_only, run_info, None)
         if isinstance(answer, Result) and was_killed(answer):  # as in `run_with_machine_check`
-            answer = self._ask(
-                CheckCommand(implementation, isolate, replace_persister), limits_only, about, None
-            )
+            answer = self._ask(command, limits_only, run_info, None)
         if isinstance(answer, CheckPassed):
             return answer.implementation
         if answer.verdict is Verdict.ERROR:
@@ -204,7 +212,7 @@ class RunnerClient:
     def run(
         self,
         request: RunRequest,
-        about: abnormal_result.RunInfo,
+        run_info: RunInfo,
         on_log: Callable[[LogEvent], None] | None = None,
         on_failure: Callable[[Result], None] | None = None,
     ) -> Result:
@@ -217,14 +225,14 @@ class RunnerClient:
             ContractError: The implementation cannot be plugged in.
             RunCancelled: ``should_stop`` said so.
         """
-        result = run_with_machine_check(lambda: self._run(request, about, on_log, on_failure), request.limits)
-        is_side_run_spent = (
-            result.failure is not None and result.failure.variant == abnormal_result.IN_SIDE_RUN
+        result = run_with_machine_check(
+            lambda: self._run(request, run_info, on_log, on_failure), request.limits
         )
+        is_side_run_spent = result.failure is not None and result.failure.variant == IN_SIDE_RUN
         if not is_side_run_spent or request.conditions.has_no_lessons:
             return result
         # With the paper's names there is no such run. So that the names decide no verdict, the test itself must.
-        result = self.run(request.under(has_no_lessons=True), about, on_log, on_failure)
+        result = self.run(request.under(has_no_lessons=True), run_info, on_log, on_failure)
         warning = (
             "the extra run that learns your RPCs' field names exceeded its limits, so the test ran "
             "without those names"
@@ -234,7 +242,7 @@ class RunnerClient:
     def _run(
         self,
         request: RunRequest,
-        about: abnormal_result.RunInfo,
+        run_info: RunInfo,
         on_log: Callable[[LogEvent], None] | None,
         on_failure: Callable[[Result], None] | None,
     ) -> Result:
@@ -249,15 +257,13 @@ class RunnerClient:
                 on_log(frame.event)
 
         try:
-            answer = self._ask(RunCommand(request), request, about, on_frame)
+            answer = self._ask(RunCommand(request), request, run_info, on_frame)
         except (RunCancelled, ContractError) as error:
             if not early_failures:
                 raise
             return without_cause(early_failures[0], str(error) or "it was interrupted")
         assert isinstance(answer, Result), answer
-        # Every result of the child has a digest, even without a trace file. One without it was made up in this process.
-        has_child_finished = bool(answer.trace_digest)
-        if has_child_finished:
+        if answer.is_from_child:
             return answer
         if early_failures:  # the child has hung or died while it explained a failure
             return without_cause(early_failures[0], answer.reason)
@@ -272,11 +278,11 @@ class RunnerClient:
         Raises:
             RunCancelled: ``should_stop`` said so.
         """
-        about = abnormal_result.RunInfo(part=passed.part, title=passed.title, servers=passed.servers)
+        run_info = RunInfo(part=passed.part, title=passed.title, servers=passed.servers)
         request = replace(request, limits=harness_limits(request.limits), trace_file="")
         try:
             answer: FieldsChecked | Result = self._ask(
-                CheckFieldsCommand(request, passed), request, about, None
+                CheckFieldsCommand(request, passed), request, run_info, None
             )
         except ContractError as error:
             return FieldsChecked.not_started(error.message)
@@ -296,31 +302,28 @@ class RunnerClient:
         runs first decide whether its Raft is to blame, and so which is recorded. Last come the repeats that look for
         the crash, or the pause at a slow place, which the failure needs.
         """
-        about = abnormal_result.RunInfo(part=result.part, title=result.title, servers=result.servers)
+        run_info = RunInfo(part=result.part, title=result.title, servers=result.servers)
+        run_again = partial(self.run, run_info=run_info)
         if has_open_blame(result.failure):
             from raftkit.runner.side_runs.raft_or_service import with_final_blame  # slow to import
 
             with suppress(RunCancelled):
-                result = with_final_blame(
-                    request, result, lambda side_run: self.run(side_run, about), seconds
-                )
-        result = self._examined(request, result, about, seconds)
+                result = with_final_blame(request, result, run_again, seconds)
+        result = self._examined(request, result, run_info, seconds)
         if result.verdict.is_failure and result.failure and result.failure.any_evidence.crashes:
             from raftkit.runner.side_runs.fewer_crashes import with_crash  # slow to import
 
             with suppress(RunCancelled):
-                result = with_crash(request, result, lambda side_run: self.run(side_run, about))
+                result = with_crash(request, result, run_again)
         # For a finding, each of those repeats would need a check of its own.
         if result.verdict.is_failure and result.slow_ns and not request.mode.sought_step:
             from raftkit.runner.side_runs.fewer_pauses import with_pause  # slow to import
 
             with suppress(RunCancelled):
-                result = with_pause(request, result, lambda side_run: self.run(side_run, about))
+                result = with_pause(request, result, run_again)
         return result
 
-    def _examined(
-        self, request: RunRequest, result: Result, about: abnormal_result.RunInfo, seconds: float
-    ) -> Result:
+    def _examined(self, request: RunRequest, result: Result, run_info: RunInfo, seconds: float) -> Result:
         unexamined = marked_unexamined(request, result)
         is_too_long = expected_seconds(result.cpu_seconds) >= seconds
         if result.failure is None or is_too_long or not can_be_examined(request, result):
@@ -331,7 +334,7 @@ class RunnerClient:
         limits = replace(limits, cpu_seconds=min(seconds, most_seconds))
         request = replace(request, limits=limits, trace_file="")
         try:
-            answer: Result = self._ask(ExamineCommand(request, result), request, about, None)
+            answer: Result = self._ask(ExamineCommand(request, result), request, run_info, None)
         except ContractError as error:
             return without_line(result, f"could not begin: {error.message}")
         except RunCancelled:
@@ -341,7 +344,7 @@ class RunnerClient:
         is_late = answer.failure is not None and answer.failure.kind == "CpuLimit"
         if is_late and seconds < most_seconds:
             return unexamined
-        if is_late or not answer.trace_digest:
+        if is_late or not answer.is_from_child:
             return without_line(result, f"did not finish: {answer.reason}")
         if answer.verdict is result.verdict is Verdict.BUSY:
             return result  # the same loop was stopped at another of its lines
@@ -353,7 +356,7 @@ class RunnerClient:
         self,
         frame: ToChild,
         request: RunRequest,
-        about: abnormal_result.RunInfo,
+        run_info: RunInfo,
         on_frame: OnFrame | None,
     ) -> Any:
         """Return the child's answer about the session's version. Only a verdict on that version is passed on early."""
@@ -375,12 +378,10 @@ class RunnerClient:
                 raise RunCancelled("a file was saved meanwhile")
             _remove_output(frame)
 
-        return with_one_version(partial(self._ask_once, frame, request, about, pass_on), discard)
+        return with_one_version(partial(self._ask_once, frame, request, run_info, pass_on), discard)
 
-    def _ask_once(
-        self, frame: ToChild, request: RunRequest, about: abnormal_result.RunInfo, on_frame: OnFrame
-    ) -> Any:
-        ending = abnormal_result.AbnormalResult(request, about)
+    def _ask_once(self, frame: ToChild, request: RunRequest, run_info: RunInfo, on_frame: OnFrame) -> Any:
+        abnormal = AbnormalResult(request, run_info)
         self._is_idle = False
         try:
             trouble = self._send_command(frame)
@@ -388,10 +389,13 @@ class RunnerClient:
                 self.close()
                 trouble = self._send_command(frame)
             if trouble:
-                return self._bury(ending.never_started(trouble))
-            return self._wait_for_answer(
-                ending, on_frame, is_harness_work=isinstance(frame, ExamineCommand | CheckFieldsCommand)
-            )
+                answer = abnormal.for_failed_start(trouble)
+            else:
+                is_harness_work = isinstance(frame, ExamineCommand | CheckFieldsCommand)
+                answer = self._wait_for_answer(abnormal, on_frame, is_harness_work=is_harness_work)
+            if not self._is_idle:
+                self.close()  # the child has not answered by itself, so it can take no further command
+            return answer
         except BaseException:
             try:
                 self._pass_on_verdict(on_frame)
@@ -428,7 +432,7 @@ class RunnerClient:
 
     def _wait_for_answer(
         self,
-        ending: abnormal_result.AbnormalResult,
+        abnormal: AbnormalResult,
         on_frame: OnFrame,
         *,
         is_harness_work: bool,
@@ -443,10 +447,12 @@ class RunnerClient:
                 then apply to all that it uses.
         """
         process = self.start()
-        request = ending.request
+        request = abnormal.request
         make_watchdog = partial(Watchdog, only_harness=self._only_harness)
-        dog = make_watchdog(request.limits, time.monotonic(), process.sample(), counts_all=is_harness_work)
-        ending.begin(process)
+        watchdog = make_watchdog(
+            request.limits, time.monotonic(), process.sample(), counts_all=is_harness_work
+        )
+        abnormal.begin(process)
         next_look = time.monotonic() + LISTEN_SECONDS
         while process.is_open:
             frame = self._next(process)
@@ -464,14 +470,14 @@ class RunnerClient:
                 case IsolationRefused(message):
                     raise NoIsolation(message)
                 case MachineFailed(message, advice):
-                    return self._bury(ending.stopped(MachineFault(message, advice=advice), process))
+                    return abnormal.for_machine_fault(MachineFault(message, advice=advice), process)
                 case InternalError(text):
-                    return self._bury(ending.broken(text, process))
+                    return abnormal.for_internal_error(text, process)
                 case InvalidBytes(text):
-                    return self._bury(ending.noise(text, process))
+                    return abnormal.for_invalid_frame(text, process)
                 case Heartbeat(cpu_seconds, memory_bytes, activity):
-                    dog.harness = ProcessSample(cpu_seconds, resident_bytes=memory_bytes)
-                    dog.activity = activity
+                    watchdog.harness = ProcessSample(cpu_seconds, resident_bytes=memory_bytes)
+                    watchdog.activity = activity
                 case LogForwarded() | Judged():
                     on_frame(frame)
             if time.monotonic() > next_look:
@@ -479,17 +485,18 @@ class RunnerClient:
                 next_look = time.monotonic() + LISTEN_SECONDS
             now, sample = time.monotonic(), process.sample()
             if isinstance(frame, Judged):  # the test is over, and its explanation has limits of its own
-                dog = make_watchdog(ending.begin_explaining(), now, sample, counts_all=True)
+                watchdog = make_watchdog(abnormal.begin_explaining(), now, sample, counts_all=True)
             if frame is not None:  # a beat, or a sign of life as good as one
-                dog.beat(now, sample)
+                watchdog.beat(now, sample)
             if self._inbox:  # the sample is of now, and a later frame may explain it
                 continue
-            if limit_hit := dog.look(now, sample):
+            if limit_hit := watchdog.look(now, sample):
                 # On a busy machine, the child may have begun work of its own between the last frame and the sample.
                 self._inbox.extend(process.listen(0.0))
-                if not any(_changes_activity(later, dog.activity) for later in self._inbox):
-                    return self._end_at_limit(limit_hit, ending, process, dog.activity)
-        return self._bury(ending.died(process))
+                if not any(_changes_activity(later, watchdog.activity) for later in self._inbox):
+                    process.abort(folder_of(request.implementation))
+                    return abnormal.for_limit(limit_hit, process, watchdog.activity)
+        return abnormal.for_death(process)
 
     def _next(self, process: Process) -> FromChild | InvalidBytes | None:
         """The next frame, or None when a moment has passed without one."""
@@ -498,17 +505,3 @@ class RunnerClient:
         if not self._inbox:
             self._inbox.extend(process.listen(LISTEN_SECONDS))
         return self._inbox.popleft() if self._inbox else None
-
-    def _end_at_limit(
-        self,
-        limit_hit: LimitHit,
-        ending: abnormal_result.AbnormalResult,
-        process: Process,
-        activity: Activity,
-    ) -> Result:
-        process.abort(folder_of(ending.request.implementation))
-        return self._bury(ending.struck(limit_hit, process, activity))
-
-    def _bury(self, result: Result) -> Result:
-        self.close()
-        return result

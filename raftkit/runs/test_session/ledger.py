@@ -19,13 +19,14 @@ Every change must keep these invariants:
 - The ledger writes and prints nothing. Each method returns the positions that have reached a new stage.
 """
 
+from collections import deque
 from collections.abc import Collection
 from dataclasses import replace
 from typing import NamedTuple
 
 from raftkit.model import Failure, Result, Verdict
 from raftkit.runner.child.client import without_cause
-from raftkit.runs.batch.record.result_order import ResultOrder
+from raftkit.runner.judging.total_limit import TotalLimit
 from raftkit.runs.test_session.plan import SessionPlan, SessionRun
 
 
@@ -37,18 +38,26 @@ class LedgerChanges(NamedTuple):
 
 
 class Ledger:
-    """The results of one session, by position.
+    """The results of one session, by position. Each stage has its own, because their readers cannot wait equally long.
 
     Attributes:
         plan: The session's runs. Under plain pytest, the plan is empty until the first result comes.
-        complete: The complete results, in order. The search for a failure's line replaces its result here.
+        judged: The judged results, in order, for the line that each run prints at once. A failure is in the form in
+            which it first came, so mostly without a cause.
+        complete: The complete results, in order, for the failures' folders and the last screen. The search for a
+            failure's line replaces its result here.
     """
 
     def __init__(self, plan: SessionPlan, total_limit_ns: int) -> None:
         self.plan = plan
+        self.judged: dict[int, Result] = {}
         self.complete: dict[int, Result] = {}
-        self._queue = ResultOrder(total_limit_ns)
-        self._judged_positions: list[int] = []
+        self._total_limit = TotalLimit(total_limit_ns)
+        self._unjudged: dict[int, Result] = {}
+        """The first form of each result that waits for the verdict of an earlier run."""
+        self._next_to_judge = 0
+        self._incomplete = deque[int]()
+        """The positions that are judged and not complete, in order."""
         self._newest_results: dict[int, Result] = {}
         """For each run that has a verdict, the last form of its result that a worker has sent."""
         self._awaiting_cause: set[int] = set()
@@ -59,29 +68,32 @@ class Ledger:
             # Other plugins of pytest can run an item again. The same seed gives the same result.
             return LedgerChanges(judged=[], completed=[])
 
-        judged = []
         if position not in self._newest_results:
-            # The queue holds the result back until its turn, and then applies the total limit to it.
-            judged = self._queue.add(position, result)
+            self._unjudged[position] = result
         self._newest_results[position] = result
         if awaits_cause:
             self._awaiting_cause.add(position)
         else:
             self._awaiting_cause.discard(position)
-        return self._advance(judged)
+
+        due = []
+        while self._next_to_judge in self._unjudged:
+            due.append(self._next_to_judge)
+            self._next_to_judge += 1
+        return self._advance(due)
 
     def add_worker_death(self, position: int, details: str) -> LedgerChanges:
         """End a run whose worker has died. It is an error of raftkit, unless its verdict has come before."""
         if position in self._awaiting_cause:
             self._give_up_cause(position)
-            return self._advance(judged=[])
+            return self._advance(due=[])
         return self.add(position, _worker_death_result(self.plan.runs[position], details))
 
     def close(self) -> LedgerChanges:
         """Complete all runs that have a verdict. No further result will come."""
         for position in list(self._awaiting_cause):
             self._give_up_cause(position)
-        return self._advance(self._queue.close())
+        return self._advance(due=sorted(self._unjudged))
 
     def _give_up_cause(self, position: int) -> None:
         self._newest_results[position] = without_cause(
@@ -89,19 +101,22 @@ class Ledger:
         )
         self._awaiting_cause.remove(position)
 
-    def _advance(self, judged: list[int]) -> LedgerChanges:
-        """Note the newly judged runs, and complete all runs up to the first that awaits its cause."""
-        self._judged_positions += judged
+    def _advance(self, due: list[int]) -> LedgerChanges:
+        """Judge the runs that are due, and complete all runs up to the first that awaits its cause."""
+        for position in due:
+            self.judged[position] = self._total_limit.judge(self._unjudged.pop(position))
+            self._incomplete.append(position)
         completed = []
-        for position in self._judged_positions[len(self.complete) :]:
-            if position in self._awaiting_cause:
-                break
+        while self._incomplete and self._incomplete[0] not in self._awaiting_cause:
+            position = self._incomplete[0]
             self.complete[position] = self._best_result(position)
-            completed.append(position)
-        return LedgerChanges(judged=judged, completed=completed)
+            # The position leaves only now, so that a second `close` completes it if Ctrl-C has come in between.
+            completed.append(self._incomplete.popleft())
+        return LedgerChanges(judged=due, completed=completed)
 
     def _best_result(self, position: int) -> Result:
-        judged_result = self._queue.final.get(position)
+        """Return the newest form of a result, unless the total limit has replaced its verdict."""
+        judged_result = self.judged.get(position)
         if judged_result is not None and judged_result.is_over_total_limit:
             return judged_result
         return self._newest_results[position]
@@ -111,22 +126,15 @@ class Ledger:
         return position in self._newest_results and position not in self._awaiting_cause
 
     @property
-    def judged(self) -> dict[int, Result]:
-        """The judged results, in order. A failure is in the form in which it first came, so mostly without a cause."""
-        return self._queue.final
-
-    @property
     def known(self) -> dict[int, Result]:
-        """All results that have come, in order, also those that are not complete."""
+        """All results that have come, in order, for the reports: a kill must lose no verdict that is held back.
+
+        After ``close``, this equals ``complete``.
+        """
         known = dict(self.complete)
         for position in sorted(self._newest_results.keys() - known.keys()):
             known[position] = self._best_result(position)
         return known
-
-    @property
-    def results(self) -> list[Result]:
-        """The complete results, without their positions."""
-        return list(self.complete.values())
 
     @property
     def runs_and_results(self) -> list[tuple[SessionRun, Result]]:
@@ -136,7 +144,7 @@ class Ledger:
     @property
     def accounts_over_limit(self) -> Collection[str]:
         """The sums of virtual time that have reached the total limit, named as by ``account_of``."""
-        return self._queue.closed_accounts
+        return self._total_limit.crossed_in.keys()
 
 
 def _worker_death_result(run: SessionRun, details: str) -> Result:

@@ -1,4 +1,9 @@
-"""Gathers the facts that decide the verdict of a whole session."""
+"""Gathers the facts that decide the verdict of a whole session. ``raftkit/report/ending.py`` decides it from them.
+
+The ending is computed anew whenever it is asked for, so a draft of the report and the last screen cannot differ by a
+stale copy. It counts every verdict that has come, even one that the ledger still holds back. Until ``is_closed``, it is
+*incomplete*, so a session that is killed leaves no report of a pass.
+"""
 
 from __future__ import annotations
 
@@ -85,7 +90,7 @@ class SessionOutcome:
     @property
     def side_failure(self) -> SideFailure | None:
         """The first safety rule that was broken outside the tests."""
-        for result in self.ledger.results:
+        for result in self.ledger.complete.values():
             if result.side_failure:
                 return result.side_failure
         return None

@@ -59,7 +59,7 @@ def test_the_order_of_arrival_changes_nothing(seed):
         assert set(completed) <= set(judged)
 
     assert judged == completed == list(range(6))
-    assert ledger.results == expected
+    assert list(ledger.complete.values()) == expected
     assert not any(
         result.failure.advice == "the cause" for result in ledger.judged.values() if result.failure
     )
@@ -92,7 +92,7 @@ def test_a_dead_worker_is_an_error_in_its_place_and_holds_no_later_result_back()
     ledger.add(1, passed(plan.runs[1]))
 
     assert ledger.add_worker_death(0, "killed").completed == [0, 1]
-    assert [result.verdict for result in ledger.results] == [Verdict.ERROR, Verdict.PASSED]
+    assert [result.verdict for result in ledger.complete.values()] == [Verdict.ERROR, Verdict.PASSED]
 
 
 def test_nothing_replaces_a_last_result():
@@ -101,7 +101,7 @@ def test_nothing_replaces_a_last_result():
     ledger.add(0, passed(plan.runs[0], 60))
 
     assert ledger.add(0, passed(plan.runs[0], 60)) == ledger.add_worker_death(0, "killed") == ([], [])
-    assert ledger.results == [passed(plan.runs[0], 60)]
+    assert list(ledger.complete.values()) == [passed(plan.runs[0], 60)]
     assert not ledger.accounts_over_limit
 
 
