@@ -24,6 +24,7 @@ from raftkit.cli.options import (
     parse_runs,
     read_filter,
     refuse_jobs_with,
+    refuse_seeds_beside,
 )
 from raftkit.cli.output_options import JsonOption, OutputOption
 from raftkit.cli.run_options import require_isolation
@@ -87,8 +88,7 @@ def bisect(
     from raftkit.runs.batch.plan.options import BatchOptions
 
     remove_reports(json)
-    if seeds and runs:
-        raise typer.BadParameter("use only one of --seeds and -n", param_hint="--seeds")
+    refuse_seeds_beside(seeds, runs)
     refuse_jobs_with(dask, jobs)
     name_tests_as_asked(new, *names or (), keyword, go_run)
     mode = replace(

@@ -9,8 +9,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from raftkit.cli import restart_like_runner_child
-from raftkit.cli.completion import complete_runs
-from raftkit.cli.default_failure import DEFAULT_FAILURE, RUN_FORMS, choose_failure
+from raftkit.cli.default_failure import FailedRun, choose_failure
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.tracing import find_line_if_needed, is_of_other_simulator, new_failure_for, trace_if_needed
 from raftkit.course.names import rename_tests
@@ -26,15 +25,6 @@ if TYPE_CHECKING:
 DELVE_PORT = 2345
 """The default of VS Code and GoLand, too."""
 
-FailedRun = Annotated[
-    str | None,
-    typer.Argument(
-        metavar="RUN",
-        autocompletion=complete_runs,
-        help=f"{RUN_FORMS} or a failure's folder. " + DEFAULT_FAILURE,
-        show_default=False,
-    ),
-]
 OtherImplementation = Annotated[
     str | None,
     typer.Option(

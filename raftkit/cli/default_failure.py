@@ -1,12 +1,28 @@
 """Which failure ``why`` and the other commands that read a run open if the user names none."""
 
-from typing import NamedTuple
+from typing import Annotated, Any, NamedTuple
+
+import typer
+
+from raftkit.cli.completion import complete_runs
 
 RUN_FORMS = (
     "A session (the runs of one command: 'last', or an id that 'raftkit runs' lists), "
     "one run (<session>/<test>-<seed>),"
 )
 DEFAULT_FAILURE = "Default: the last session's first failure, or else the latest unfixed failure."
+
+
+def _run_or(others: str, metavar: str) -> Any:
+    """Declare the argument that names a run, or one of these other things."""
+    help_text = f"{RUN_FORMS} {others}. {DEFAULT_FAILURE}"
+    return typer.Argument(metavar=metavar, autocompletion=complete_runs, help=help_text)
+
+
+FailedRun = Annotated[str | None, _run_or("or a failure's folder", "RUN")]
+RunOrTrace = Annotated[str | None, _run_or("or a trace", "RUN|FILE")]
+RunOrTraceStream = Annotated[str | None, _run_or("a trace, or - for standard input", "RUN|FILE|-")]
+RunOrLog = Annotated[str | None, _run_or("a trace, a log file, or - for standard input", "RUN|FILE|-")]
 
 
 class ChosenRun(NamedTuple):

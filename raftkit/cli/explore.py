@@ -8,7 +8,7 @@ import typer
 
 from raftkit.cli.naming import name_tests_as_asked
 from raftkit.cli.options import ImplOption, JobsOption, parse_jobs, parse_option, parse_or_refuse
-from raftkit.cli.output_options import OUTPUT_NAMES, output_file
+from raftkit.cli.output_options import output_option
 from raftkit.commands.explore.bounds import ALL, KINDS, MOST_SERVERS, PARTS, Bounds, SnapshotBounds
 from raftkit.support.option_values import whole_number
 from raftkit.support.output_kinds import SUITE
@@ -75,13 +75,7 @@ def explore(
         typer.Option("--resume", help="Continue an interrupted search, with unchanged code and options."),
     ] = False,
     output: Annotated[
-        Path | None,
-        typer.Option(
-            *OUTPUT_NAMES,
-            metavar="FILE",
-            parser=output_file(SUITE),
-            help="Where to save the first failing run. Default: explored.yaml.",
-        ),
+        Path | None, output_option(SUITE, "Where to save the first failing run. Default: explored.yaml.")
     ] = None,
 ) -> int:
     """Try all runs of a small cluster, within bounds, until one fails. Python only.

@@ -7,10 +7,9 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from raftkit.cli.completion import complete_runs
-from raftkit.cli.default_failure import DEFAULT_FAILURE, RUN_FORMS, choose_failure
-from raftkit.cli.options import duration_ns, parse_option
-from raftkit.cli.output_options import OUTPUT_NAMES, output_file
+from raftkit.cli.default_failure import RunOrTraceStream, choose_failure
+from raftkit.cli.options import FromOption, ToOption, duration_ns, parse_option
+from raftkit.cli.output_options import output_option
 from raftkit.cli.tracing import traced_source
 from raftkit.support.output_files import OutputFile, refusal_of
 from raftkit.support.output_kinds import EXPORT
@@ -21,14 +20,7 @@ if TYPE_CHECKING:
 
 
 def export(
-    source: Annotated[
-        str | None,
-        typer.Argument(
-            metavar="RUN|FILE|-",
-            autocompletion=complete_runs,
-            help=f"{RUN_FORMS} a trace, or - for standard input. " + DEFAULT_FAILURE,
-        ),
-    ] = None,
+    source: RunOrTraceStream = None,
     shiviz: Annotated[
         bool, typer.Option("--shiviz", help="Write a log with vector clocks, for ShiViz.")
     ] = False,
@@ -36,20 +28,10 @@ def export(
         bool, typer.Option("--chrome-trace", help="Write JSON, for Perfetto and chrome://tracing.")
     ] = False,
     output: Annotated[
-        Path | None,
-        typer.Option(
-            *OUTPUT_NAMES,
-            metavar="FILE",
-            parser=output_file(EXPORT),
-            help="The output file. Default: standard output.",
-        ),
+        Path | None, output_option(EXPORT, "The output file. Default: standard output.")
     ] = None,
-    start: Annotated[
-        str, typer.Option("--from", metavar="TIME", help="Begin at this virtual time, such as 2.1s.")
-    ] = "",
-    end: Annotated[
-        str, typer.Option("--to", metavar="TIME", help="End at this virtual time, such as 2.4s.")
-    ] = "",
+    start: FromOption = "",
+    end: ToOption = "",
 ) -> int:
     """Convert a trace for the viewers ShiViz and Perfetto."""
     from raftkit.report.export import chrome_trace, shiviz_log

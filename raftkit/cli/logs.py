@@ -5,22 +5,25 @@ from typing import Annotated
 
 import typer
 
-from raftkit.cli.completion import complete_runs
-from raftkit.cli.default_failure import DEFAULT_FAILURE, RUN_FORMS, choose_failure
+from raftkit.cli.default_failure import RunOrLog, choose_failure
 from raftkit.cli.naming import answer_about_run
-from raftkit.cli.options import duration_ns, log_level, parse_option, pattern, servers, terms, topics
+from raftkit.cli.options import (
+    FromOption,
+    ToOption,
+    duration_ns,
+    log_level,
+    parse_option,
+    pattern,
+    refuse_with,
+    servers,
+    terms,
+    topics,
+)
 from raftkit.cli.tracing import Notes, trace_for_logs
 
 
 def logs(
-    source: Annotated[
-        str | None,
-        typer.Argument(
-            metavar="RUN|FILE|-",
-            autocompletion=complete_runs,
-            help=f"{RUN_FORMS} a trace, a log file, or - for standard input. " + DEFAULT_FAILURE,
-        ),
-    ] = None,
+    source: RunOrLog = None,
     columns: Annotated[
         int | None,
         typer.Option(
@@ -61,12 +64,8 @@ def logs(
     term: Annotated[
         str, typer.Option(metavar="RANGE", help="Show only these terms, such as 3, 3..5, 3.. or ..5.")
     ] = "",
-    start: Annotated[
-        str, typer.Option("--from", metavar="TIME", help="Begin at this virtual time, such as 2.1s.")
-    ] = "",
-    end: Annotated[
-        str, typer.Option("--to", metavar="TIME", help="End at this virtual time, such as 2.4s.")
-    ] = "",
+    start: FromOption = "",
+    end: ToOption = "",
     around_failure: Annotated[
         str,
         typer.Option(
@@ -153,10 +152,7 @@ def logs(
         pattern=parse_option("--grep", pattern, grep),
     )
     if follow and wanted.around_end_ns is not None:
-        raise typer.BadParameter(
-            "this option does not work with --follow: the file is still growing",
-            param_hint="--around-failure",
-        )
+        refuse_with("--around-failure", "--follow: the file is still growing")
     notes = Notes()
     if not is_stdin(source):
         source, note = choose_failure(source)

@@ -17,6 +17,7 @@ from raftkit.cli.options import (
     read_filter,
     read_limits,
     refuse_jobs_with,
+    refuse_seeds_beside,
 )
 from raftkit.cli.output_options import OutputOption
 from raftkit.cli.run_options import CommonOptions
@@ -85,9 +86,7 @@ class ManyRuns:
         """Parse these options and the common ones, and add the command's own arguments and options."""
         from raftkit.runs.batch.plan.options import BatchOptions, StopCondition
 
-        if common.seeds and (common.runs or common.seed):
-            other = "-n" if common.runs else "--seed"
-            raise typer.BadParameter(f"use only one of --seeds and {other}", param_hint="--seeds")
+        refuse_seeds_beside(common.seeds, common.runs, common.seed)
         refuse_jobs_with(self.dask, common.jobs)
         return BatchOptions(
             names=names,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from typing import Annotated, TypeVar
+from typing import Annotated, NoReturn, TypeVar
 
 import typer
 from msgspec import UNSET
@@ -140,10 +140,7 @@ def parse_jobs(text: str) -> int:
 def refuse_jobs_with(dask: str, jobs: str) -> None:
     """Refuse a number of jobs where a cluster has its own."""
     if dask and jobs:
-        raise typer.BadParameter(
-            "this option does not work with --dask: the workers decide how many tests run at the same time",
-            param_hint="--jobs",
-        )
+        refuse_with("--jobs", "--dask: the workers decide how many tests run at the same time")
 
 
 SeedsOption = Annotated[
@@ -187,11 +184,15 @@ TotalLimitOption = Annotated[str, typer.Option(metavar="TIME", help=RUN_OPTIONS[
 MemoryLimitOption = Annotated[str, typer.Option(metavar="SIZE", help=RUN_OPTIONS["--memory-limit"])]
 
 
-def read_limits(test_limit: str, cpu_limit: str, memory_limit: str, total_limit: str = "") -> Limits:
-    """Understand what a test may use. An empty text stands for the default."""
+def read_limits(
+    test_limit: str, cpu_limit: str, memory_limit: str, total_limit: str = "", *, allows_empty: bool = True
+) -> Limits:
+    """Understand what a test may use. If that is allowed, an empty text stands for the default."""
 
     def read(option: str, parse: Callable[[str], _T], text: str) -> _T:
-        return parse_or_refuse(option, parse, text or USUAL_LIMITS[option])
+        if allows_empty and not text:
+            text = USUAL_LIMITS[option]
+        return parse_or_refuse(option, parse, text)
 
     return Limits(
         test_ns=nanoseconds(read("--test-limit", parse_duration, test_limit)),
@@ -201,11 +202,23 @@ def read_limits(test_limit: str, cpu_limit: str, memory_limit: str, total_limit:
     )
 
 
+def refuse_with(option: str, others: str) -> NoReturn:
+    """Refuse an option because of others. A reason may follow their names, as in "-s: pdb cannot stop that"."""
+    raise typer.BadParameter(f"this option does not work with {others}", param_hint=option)
+
+
+def refuse_seeds_beside(seeds: str | None, runs: str, seed: str | None = None) -> None:
+    """Refuse ``--seeds`` beside ``-n`` or ``--seed``, in a command that makes a batch."""
+    if seeds and (runs or seed):
+        other = "-n" if runs else "--seed"
+        raise typer.BadParameter(f"use only one of --seeds and {other}", param_hint="--seeds")
+
+
 def refuse_beside(option: str, other_values: dict[str, object]) -> None:
     """Refuse an option if any of these other options has a value."""
     for other_option, value in other_values.items():
         if value:
-            raise typer.BadParameter(f"this option does not work with {other_option}", param_hint=option)
+            refuse_with(option, other_option)
 
 
 def parse_runs(text: str) -> int:
@@ -218,6 +231,12 @@ def parse_runs(text: str) -> int:
     return parse_run_count(text)
 
 
+FromOption = Annotated[
+    str, typer.Option("--from", metavar="TIME", help="Begin at this virtual time, such as 2.1s.")
+]
+ToOption = Annotated[
+    str, typer.Option("--to", metavar="TIME", help="End at this virtual time, such as 2.4s.")
+]
 KeywordOption = Annotated[
     str,
     typer.Option(

@@ -6,7 +6,7 @@ So a command that would replace a file of the user's is refused before it has ru
 import os
 from collections.abc import Callable
 from pathlib import Path
-from typing import Annotated
+from typing import Annotated, Any
 
 import typer
 
@@ -48,6 +48,11 @@ def output_file(kind: OutputKind) -> Callable[[str], Path]:
         return path
 
     return parse
+
+
+def output_option(kind: OutputKind, help_text: str) -> Any:
+    """Declare ``-o`` for a command that writes one file of this kind."""
+    return typer.Option(*OUTPUT_NAMES, metavar="FILE", parser=output_file(kind), help=help_text)
 
 
 def refuse_same_file(paths_by_option: dict[str, Path | None]) -> None:

@@ -14,6 +14,7 @@ from raftkit.cli.options import (
     parse_jobs,
     parse_option,
     parse_runs,
+    refuse_seeds_beside,
 )
 from raftkit.cli.output_options import JsonOption, OutputOption
 from raftkit.cli.run_options import require_isolation
@@ -64,10 +65,7 @@ def perf(
     from raftkit.runs.batch.plan.options import BatchOptions
 
     remove_reports(json)
-    if seeds and (runs or seed):
-        raise typer.BadParameter(
-            f"use only one of --seeds and {'-n' if runs else '--seed'}", param_hint="--seeds"
-        )
+    refuse_seeds_beside(seeds, runs, seed)
     if against == "":  # as from an unset variable in a script
         raise typer.BadParameter("name a version, such as HEAD:raft.py", param_hint="--against")
     options = BatchOptions(

@@ -12,15 +12,14 @@ from raftkit.cli.debug import (
     BreakBeforeFailure,
     BreakOn,
     BreakServer,
-    FailedRun,
     OtherImplementation,
     WithoutIsolation,
     debug_options,
     open_debugger,
 )
-from raftkit.cli.default_failure import RUN_FORMS, choose_failure
+from raftkit.cli.default_failure import RUN_FORMS, FailedRun, choose_failure
 from raftkit.cli.naming import answer_about_run
-from raftkit.cli.options import JOBS_NAMES, parse_jobs, parse_option
+from raftkit.cli.options import JOBS_NAMES, parse_jobs, parse_option, refuse_with
 from raftkit.cli.tracing import is_of_other_simulator, new_failure_for, trace_if_needed
 from raftkit.report.screen.terminal import print_text
 from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
@@ -66,7 +65,7 @@ def replay(
         raise typer.BadParameter("this option works only with --when-decided", param_hint="--jobs")
     if break_at is not None or break_on or break_before_failure:
         if when_decided:
-            raise typer.BadParameter("this option does not work with a debugger", param_hint="--when-decided")
+            refuse_with("--when-decided", "a debugger")
         return open_debugger(
             run, debug_options(impl, no_isolate, break_at, break_on, break_before_failure, server)
         )

@@ -5,11 +5,10 @@ from typing import Annotated
 
 import typer
 
-from raftkit.cli.completion import complete_runs
-from raftkit.cli.default_failure import DEFAULT_FAILURE, RUN_FORMS, choose_failure
+from raftkit.cli.default_failure import FailedRun, choose_failure
 from raftkit.cli.naming import answer_about_run, name_tests_as_asked
 from raftkit.cli.options import JobsOption, parse_jobs, parse_option
-from raftkit.cli.output_options import OUTPUT_NAMES, output_file
+from raftkit.cli.output_options import output_option
 from raftkit.cli.tracing import is_of_other_simulator, new_failure_for
 from raftkit.support.option_values import parse_duration, parse_seed
 from raftkit.support.output_kinds import SUITE
@@ -18,14 +17,7 @@ USUAL_SECONDS = 60.0
 
 
 def shrink(
-    run: Annotated[
-        str | None,
-        typer.Argument(
-            metavar="RUN",
-            autocompletion=complete_runs,
-            help=f"{RUN_FORMS} or a failure's folder. " + DEFAULT_FAILURE,
-        ),
-    ] = None,
+    run: FailedRun = None,
     test: Annotated[
         str,
         typer.Option(
@@ -50,13 +42,7 @@ def shrink(
     ] = "",
     jobs: JobsOption = "",
     output: Annotated[
-        Path | None,
-        typer.Option(
-            *OUTPUT_NAMES,
-            metavar="FILE",
-            parser=output_file(SUITE),
-            help="Where to save the smaller test. Default: <test>-<seed>.yaml.",
-        ),
+        Path | None, output_option(SUITE, "Where to save the smaller test. Default: <test>-<seed>.yaml.")
     ] = None,
 ) -> int:
     """Make a smaller test that fails in the same way, and save it as a suite.

@@ -3,7 +3,7 @@
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import Annotated, NoReturn
+from typing import Annotated
 
 import typer
 
@@ -25,7 +25,9 @@ from raftkit.cli.options import (
     parse_or_refuse,
     parse_runs,
     read_filter,
+    read_limits,
     refuse_beside,
+    refuse_with,
 )
 from raftkit.cli.output_options import output_path
 from raftkit.cli.run_options import (
@@ -35,16 +37,13 @@ from raftkit.cli.run_options import (
     require_isolation,
     with_refusal_as_json,
 )
-from raftkit.model import AIMED_TEST, KV, KV_STORM, SWARM_TEST, Clock, Limits, Profile
+from raftkit.model import AIMED_TEST, KV, KV_STORM, SWARM_TEST, Clock, Profile
 from raftkit.report.screen.color import ColorChoice
 from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
 from raftkit.support.option_values import (
     draw_seed,
-    nanoseconds,
-    parse_duration,
     parse_seed,
     parse_seeds,
-    parse_size,
     whole_number,
 )
 from raftkit.support.output_files import make_folder
@@ -151,14 +150,17 @@ def run_tests(
                 "-s": use_pdb,
             },
         )
-    limits = _read_limits(common, total_limit)
+    # Unlike a batch, this command refuses an empty value, such as a script's variable that was not set.
+    limits = read_limits(
+        common.test_limit, common.cpu_limit, common.memory_limit, total_limit, allows_empty=False
+    )
     mode = replace(suite.mode(common), clock=clocks.chosen(common.context))
     if check_determinism and mode.clock is Clock.REAL:
-        _refuse("--check-determinism", "--clock real: two runs in real time always differ")
+        refuse_with("--check-determinism", "--clock real: two runs in real time always differ")
     if use_pdb and mode.isolate:
-        _refuse("--isolate", "-s: pdb cannot stop isolated code")
+        refuse_with("--isolate", "-s: pdb cannot stop isolated code")
     if use_pdb and watch:
-        _refuse("--watch", "-s")
+        refuse_with("--watch", "-s")
     if collect_only:
         refuse_beside(
             "--collect-only",
@@ -236,10 +238,6 @@ def run_tests(
     return run_session(options)
 
 
-def _refuse(option: str, other_option: str) -> NoReturn:
-    raise typer.BadParameter(f"this option does not work with {other_option}", param_hint=option)
-
-
 def _read_count(option: str, text: str | None) -> int | None:
     if text is None:
         return None
@@ -271,16 +269,6 @@ def _choose_seeds(common: CommonOptions) -> list[int]:
     first = draw_seed() if common.seed is None else parse_or_refuse("--seed", parse_seed, common.seed)
     count = parse_option("-n", parse_runs, common.runs) or 1
     return parse_or_refuse("-n", parse_seeds, f"{first}..{first + count - 1}")
-
-
-def _read_limits(common: CommonOptions, total_limit: str) -> Limits:
-    """Unlike a batch, this command refuses an empty value, such as a script's variable that was not set."""
-    return Limits(
-        test_ns=nanoseconds(parse_or_refuse("--test-limit", parse_duration, common.test_limit)),
-        total_ns=nanoseconds(parse_or_refuse("--total-limit", parse_duration, total_limit)),
-        cpu_seconds=parse_or_refuse("--cpu-limit", parse_duration, common.cpu_limit),
-        memory_bytes=parse_or_refuse("--memory-limit", parse_size, common.memory_limit),
-    )
 
 
 def _check_folder(option: str, path: Path | None) -> None:

@@ -5,10 +5,9 @@ from typing import Annotated
 
 import typer
 
-from raftkit.cli.completion import complete_runs
-from raftkit.cli.default_failure import DEFAULT_FAILURE, RUN_FORMS, choose_failure
+from raftkit.cli.default_failure import RunOrTrace, choose_failure
 from raftkit.cli.naming import answer_about_run
-from raftkit.cli.output_options import OUTPUT_NAMES, output_file
+from raftkit.cli.output_options import output_option
 from raftkit.cli.tracing import traced_source
 from raftkit.errors import RaftkitError
 from raftkit.report.screen.terminal import print_text
@@ -17,23 +16,10 @@ from raftkit.support.output_kinds import TIMELINE
 
 
 def timeline(
-    run: Annotated[
-        str | None,
-        typer.Argument(
-            metavar="RUN|FILE",
-            autocompletion=complete_runs,
-            help=f"{RUN_FORMS} or a trace. " + DEFAULT_FAILURE,
-            show_default=False,
-        ),
-    ] = None,
+    run: RunOrTrace = None,
     output: Annotated[
         Path | None,
-        typer.Option(
-            *OUTPUT_NAMES,
-            metavar="FILE",
-            parser=output_file(TIMELINE),
-            help="Where to write the page. Default: report.html in the trace's folder.",
-        ),
+        output_option(TIMELINE, "Where to write the page. Default: report.html in the trace's folder."),
     ] = None,
     open_it: Annotated[bool, typer.Option("--open", help="Open the page in a browser.")] = False,
 ) -> None:
