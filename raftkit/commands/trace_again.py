@@ -24,7 +24,8 @@ from raftkit.runs.gotest.replay import run_traced
 from raftkit.runs.past.history import STRESS_FILE, SavedRun
 from raftkit.runs.past.log_source import RecordedTrace
 from raftkit.runs.past.replay import changes_since, replay_file, run_in_new_child
-from raftkit.runs.past.untraced import UNTRACED_FILE, UntracedRun, UntracedRuns, load_untraced, was_made_at
+from raftkit.runs.past.untraced import UNTRACED_FILE, UntracedRun, UntracedRuns, was_made_at
+from raftkit.support.files import read_json
 from raftkit.support.paths import TRACE_FILE
 from raftkit.support.processes.scratch_folder import ScratchFolder
 
@@ -75,7 +76,7 @@ def trace_again(
 
 def _of_test(folder: Path, test: str, seed: str) -> UntracedRuns | None:
     """Return what ``raftkit test`` has stored, with only the runs that fit."""
-    stored = load_untraced(folder)
+    stored = read_json(folder / UNTRACED_FILE, UntracedRuns)
     if stored is None:
         if (folder / UNTRACED_FILE).exists():
             raise NoSuchRun(

@@ -1,11 +1,13 @@
-"""Writes a file whole or not at all. For a path that the user could own, use ``output_files.py``."""
+"""Reads raftkit's own files, and writes each whole or not at all. For the user's files, see ``output_files.py``."""
 
 import os
 import shutil
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import Any, BinaryIO
+from typing import Any, BinaryIO, TypeVar
+
+_Value = TypeVar("_Value")
 
 
 def encode_json(value: Any) -> bytes:
@@ -13,6 +15,16 @@ def encode_json(value: Any) -> bytes:
     import msgspec  # ``raftkit --help`` loads this file, and answers at once
 
     return msgspec.json.format(msgspec.json.encode(value), indent=2)
+
+
+def read_json(path: Path, kind: type[_Value]) -> _Value | None:
+    """Return the value in one of raftkit's own files; None if the file is missing, unreadable or damaged."""
+    import msgspec
+
+    try:
+        return msgspec.json.decode(path.read_bytes(), type=kind)
+    except (OSError, msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+        return None
 
 
 class AtomicFile:

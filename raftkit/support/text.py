@@ -88,10 +88,10 @@ def pluralize(count: int, what: str) -> str:
     return f"{format_count(count)} {what}" + ("" if count == 1 else "s")
 
 
-def listed(words: Iterable[str]) -> str:
+def listed(words: Iterable[str], conjunction: str = "and") -> str:
     """Return ``a, b and c``."""
     *others, last = words
-    return f"{', '.join(others)} and {last}" if others else last
+    return f"{', '.join(others)} {conjunction} {last}" if others else last
 
 
 def short_repr(value: object) -> str:

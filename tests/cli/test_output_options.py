@@ -21,7 +21,7 @@ from typer.main import get_command
 from raftkit.cli import app
 from raftkit.cli.commands import run
 from raftkit.pytest_plugin.options import add_options
-from raftkit.runs.past.store import RunWriter
+from raftkit.runs.past.store import make_run_folder
 
 INPUTS = {
     "gotest": {"--impl"},
@@ -289,8 +289,8 @@ def test_a_refused_comparison_does_not_block_its_folder(folder):
 
 
 def test_an_edited_gitignore_stays(tmp_path):
-    RunWriter(tmp_path / "runs/first").open()
+    make_run_folder(tmp_path / "runs/first")
     assert (tmp_path / ".gitignore").read_text() == "*\n"
     (tmp_path / ".gitignore").write_text(MINE)
-    RunWriter(tmp_path / "runs/second").open()
+    make_run_folder(tmp_path / "runs/second")
     assert (tmp_path / ".gitignore").read_text() == MINE

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from raftkit.model import Result, Verdict
-from raftkit.runs.past.store import RUNS_KEPT, RunWriter, Traces
+from raftkit.runs.past.store import RUNS_KEPT, Traces, make_run_folder
 
 
 def result(verdict: Verdict, trace: str) -> Result:
@@ -12,8 +12,7 @@ def result(verdict: Verdict, trace: str) -> Result:
 
 def test_last_leads_to_the_last_run(tmp_path: Path) -> None:
     for name in ("20260301T101500Z-7-1", "20260301T101501Z-8-2"):
-        folder = RunWriter(tmp_path / "runs" / name)
-        folder.open()
+        make_run_folder(tmp_path / "runs" / name)
 
     assert (tmp_path / "runs" / "last").resolve().name == name
 
@@ -23,7 +22,7 @@ def test_old_runs_are_removed_and_nothing_else_is(tmp_path: Path) -> None:
     for number in range(RUNS_KEPT + 5):
         (runs / f"20260301T{number:06d}Z-7-1").mkdir(parents=True)
     (runs / "my notes").mkdir()
-    RunWriter(runs / "20260302T000000Z-7-1").open()
+    make_run_folder(runs / "20260302T000000Z-7-1")
 
     left = sorted(path.name for path in runs.iterdir())
     assert "my notes" in left

@@ -8,7 +8,7 @@ from raftkit.model import Blame
 from raftkit.report.ending import RunVerdict
 from raftkit.runs.batch.loop import BatchLoop
 from raftkit.runs.batch.plan.planner import Chunk, PlannedRun
-from raftkit.runs.batch.record.journal import JOURNAL_FILE, Entry, JournalReader
+from raftkit.runs.batch.record.journal import JOURNAL_FILE, Entry, read_journal
 from raftkit.runs.batch.tally.progress import RunProgress
 from raftkit.runs.past.text import blame_in
 
@@ -47,7 +47,7 @@ class Bisect:
     def compared(self) -> Comparison:
         """Compare, from the journal."""
         found = Comparison(test.name for test in self.progress.spec.tests)
-        for entry in JournalReader(self.progress.folder / JOURNAL_FILE, Entry).new(to_the_end=True):
+        for entry in read_journal(self.progress.folder / JOURNAL_FILE, Entry):
             found.add(entry)
         return found
 

@@ -20,7 +20,7 @@ from raftkit.errors import RaftkitError
 from raftkit.model import Result, Verdict
 from raftkit.model.failure_kinds import is_unsafe
 from raftkit.runner.request import RunRequest
-from raftkit.runs.batch.record.journal import Journal, JournalReader
+from raftkit.runs.batch.record.journal import Journal, read_journal
 from raftkit.trace import Event, RpcSent, read_trace
 
 
@@ -62,7 +62,7 @@ class Exploration:
         self._bounds = bounds
         self._runner = TreeRunner(jobs, lambda: False)
         self._numbers = itertools.count()
-        self._done = {line.story: line for line in JournalReader(journal, DoneRun).new(to_the_end=True)}
+        self._done = {line.story: line for line in read_journal(journal, DoneRun)}
         self._journal = Journal(journal)
         self.strikes = 0
         """The number of strikes in each run of the current level."""

@@ -8,23 +8,3 @@ oracle sees, or what no suite provokes.
 
 The package runs tests through the runner; it knows neither the kernel nor the events.
 """
-
-from raftkit.commands.zoo.columns import COLUMNS, Column
-from raftkit.commands.zoo.matrix import Cell, KillMatrix
-from raftkit.commands.zoo.mutant_run import MutantRun
-from raftkit.commands.zoo.mutants import Detection, Mutant, ZooError, read_mutants
-from raftkit.commands.zoo.run_journal import MutantTestRun, RunJournal
-
-__all__ = [
-    "COLUMNS",
-    "Cell",
-    "Column",
-    "Detection",
-    "KillMatrix",
-    "Mutant",
-    "MutantRun",
-    "MutantTestRun",
-    "RunJournal",
-    "ZooError",
-    "read_mutants",
-]

@@ -9,7 +9,7 @@ import msgspec
 import raftkit
 from raftkit.commands.zoo.mutants import Mutant
 from raftkit.model import SECOND, Verdict
-from raftkit.runs.batch.record.journal import Journal, JournalReader
+from raftkit.runs.batch.record.journal import Journal, read_journal
 from raftkit.suite import suites_dir
 
 RECORD_FILE = "zoo.jsonl"
@@ -74,7 +74,7 @@ class RunJournal:
         path = folder / RECORD_FILE
         if not goes_on:
             path.unlink(missing_ok=True)
-        self._runs = {_place(run): run for run in JournalReader(path, MutantTestRun).new(to_the_end=True)}
+        self._runs = {_place(run): run for run in read_journal(path, MutantTestRun)}
         self._journal = Journal(path)
 
     @property

@@ -8,22 +8,12 @@ from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
 
-from raftkit.commands.zoo import (
-    COLUMNS,
-    Cell,
-    Column,
-    KillMatrix,
-    Mutant,
-    MutantRun,
-    RunJournal,
-    ZooError,
-    read_mutants,
-)
-from raftkit.commands.zoo.columns import SERVICE_COLUMN, columns_named
+from raftkit.commands.zoo.columns import COLUMNS, SERVICE_COLUMN, Column, columns_named
 from raftkit.commands.zoo.markdown import page
-from raftkit.commands.zoo.matrix import read_known
-from raftkit.commands.zoo.mutant_run import guard_of
-from raftkit.commands.zoo.mutants import with_header
+from raftkit.commands.zoo.matrix import Cell, KillMatrix, read_known
+from raftkit.commands.zoo.mutant_run import MutantRun, guard_of
+from raftkit.commands.zoo.mutants import Mutant, ZooError, read_mutants, with_header
+from raftkit.commands.zoo.run_journal import RunJournal
 from raftkit.commands.zoo.summary import cell_line, names, problem_lines, summary, table
 from raftkit.contract import defines_raft, defines_service
 from raftkit.model import Limits

@@ -1,6 +1,5 @@
 """When chance decided a failure: the result of ``raftkit replay --when-decided``, its file, and its sentences."""
 
-import contextlib
 from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
@@ -8,6 +7,7 @@ from pathlib import Path
 import msgspec
 
 from raftkit.model import MS, ExplanationStep, seconds
+from raftkit.support.files import read_json
 from raftkit.support.text import sanitize_line
 
 DECIDED_FILE = "decided.json"
@@ -69,9 +69,7 @@ class Decided(msgspec.Struct, frozen=True, kw_only=True):
 
 def load_decided(folder: Path) -> Decided | None:
     """Return what was found for the failure in a folder; None if nothing was, or the file is damaged."""
-    with contextlib.suppress(OSError, msgspec.DecodeError, UnicodeDecodeError, RecursionError):
-        return msgspec.json.decode((folder / DECIDED_FILE).read_bytes(), type=Decided)
-    return None
+    return read_json(folder / DECIDED_FILE, Decided)
 
 
 def finding(decided: Decided) -> str:

@@ -24,7 +24,7 @@ from raftkit.report.screen.folding import wrap_words
 from raftkit.support.explaining_limits import (
     is_too_long,
 )
-from raftkit.support.paths import relative_path, suites_dir
+from raftkit.support.paths import TRACE_FILE, relative_path, suites_dir
 from raftkit.support.text import cut_lines, sanitize_line, sanitize_lines
 
 LABEL_WIDTH = 10
@@ -42,8 +42,6 @@ BEYOND_COURSE = {
     "of this run; --oracles lab leaves them out",
 }
 TIME_WIDTH = 13
-TRACE_FILE = "trace.jsonl"
-"""The trace in a failure's own folder."""
 _GAP = " " * (2 + LABEL_WIDTH + 1)
 
 

@@ -1,10 +1,12 @@
 """What a defect needs: the result of the search, its file, and the sentences of the row ``trigger``."""
 
-import contextlib
 from collections.abc import Sequence
 from pathlib import Path
 
 import msgspec
+
+from raftkit.support.files import read_json
+from raftkit.support.text import listed
 
 NEEDS_FILE = "needs.json"
 """In the folder of the failure that a defect's report shows."""
@@ -79,7 +81,7 @@ class Needs(msgspec.Struct, frozen=True, kw_only=True):
             return f"{enough}, in addition to the test's own calls."
         if (compared := self.comparison) is None:
             return f"{enough}. This can cost you points in the course's tests."
-        lacking = _listed(compared.ingredients, "or")
+        lacking = listed(compared.ingredients, "or")
         return f"{lacking}, {f'{HAVE} {compared.instead}' if compared.instead else LACKED}."
 
     @property
@@ -91,17 +93,16 @@ class Needs(msgspec.Struct, frozen=True, kw_only=True):
             f" With this trigger, {compared.failed} of {compared.runs} other seeds failed in the same "
             f"way. Without it, {compared.passed_without} seeds passed."
         )
-        return f"{self.text}{counts} One failing run had only {_listed(self.enough, 'and')}."
+        return f"{self.text}{counts} One failing run had only {listed(self.enough)}."
 
 
 def load_needs(folder: Path) -> Needs | None:
     """Return what was found for the failure in a folder; None if nothing is known, or the file is damaged."""
-    with contextlib.suppress(OSError, msgspec.DecodeError, UnicodeDecodeError, RecursionError):
-        needs = msgspec.json.decode((folder / NEEDS_FILE).read_bytes(), type=Needs)
-        is_whole = needs.comparison is None or (needs.comparison.ingredients and needs.enough)
-        if is_whole and needs.is_known:
-            return needs
-    return None
+    needs = read_json(folder / NEEDS_FILE, Needs)
+    if needs is None:
+        return None
+    is_whole = needs.comparison is None or (needs.comparison.ingredients and needs.enough)
+    return needs if is_whole and needs.is_known else None
 
 
 def needs_row(needs: Needs | None, drawn: str) -> tuple[str, str]:
@@ -110,8 +111,4 @@ def needs_row(needs: Needs | None, drawn: str) -> tuple[str, str]:
 
 
 def _enough_text(ingredients: Sequence[str]) -> str:
-    return _listed(ingredients, "and") if ingredients else "no fault is needed"
-
-
-def _listed(names: Sequence[str], word: str) -> str:
-    return f"{', '.join(names[:-1])} {word} {names[-1]}" if names[1:] else names[0]
+    return listed(ingredients) if ingredients else "no fault is needed"

@@ -25,6 +25,7 @@ from raftkit.report.files.report_files import LOST_SUFFIX
 from raftkit.stored.failure import read_failure
 from raftkit.stored.recipe import upgrade_command, upgrade_recipe
 from raftkit.stored.session import upgrade_session
+from raftkit.support.files import read_json
 from raftkit.support.paths import RESULT_FILE, RUNS, TRACE_FILE
 from raftkit.support.run_names import (
     command_from_here,
@@ -256,7 +257,7 @@ class SavedRun:
         path = self.path / case / TRACE_FILE
         if path.is_file():
             return path
-        result = _decoded(self.path / case / RESULT_FILE, TestReport)
+        result = read_json(self.path / case / RESULT_FILE, TestReport)
         elsewhere = Path(result.trace_file) if result and result.trace_file else None
         if elsewhere is not None and elsewhere.is_file():
             return elsewhere
@@ -274,12 +275,12 @@ class SavedRun:
 
     def is_gotest(self, case: str) -> bool:
         """Whether a test of this run is a Go package's own."""
-        result = _decoded(self.path / case / RESULT_FILE, TestReport)
+        result = read_json(self.path / case / RESULT_FILE, TestReport)
         return result is not None and (result.stored_recipe or {}).get("suite") == ""
 
     def load_test(self, test: TestReport) -> TestReport:
         """Return what is known of a listed test: its own folder may say more than the list does."""
-        found: TestReport | None = _decoded(self.path / test.name / RESULT_FILE, TestReport)
+        found = read_json(self.path / test.name / RESULT_FILE, TestReport)
         return test if found is None else found
 
     def _first_failure(self) -> str:
@@ -288,7 +289,7 @@ class SavedRun:
         cases = self.cases
         listed = {test.name: test for test in self.report.tests} if self.report else {}
         for case in cases:
-            test = listed.get(case) or _decoded(self.path / case / RESULT_FILE, TestReport)
+            test = listed.get(case) or read_json(self.path / case / RESULT_FILE, TestReport)
             if test is not None and test.verdict in _BLAMES:
                 return case
         if cases:
@@ -331,17 +332,10 @@ def _folders(path: Path, *, with_links: bool = False) -> list[str]:
 
 def _read_report(file: Path) -> RunReport | None:
     """Decoding straight into the class is much faster, so only an old report is read a second time."""
-    report: RunReport | None = _decoded(file, RunReport)
+    report = read_json(file, RunReport)
     if report is None or report.schedule:
         return report
     try:
         return msgspec.convert(upgrade_session(msgspec.json.decode(file.read_bytes())), RunReport)
-    except (OSError, msgspec.DecodeError, UnicodeDecodeError, RecursionError):
-        return None
-
-
-def _decoded(path: Path, kind: type[Any]) -> Any:
-    try:
-        return msgspec.json.decode(path.read_bytes(), type=kind)
     except (OSError, msgspec.DecodeError, UnicodeDecodeError, RecursionError):
         return None

@@ -45,9 +45,9 @@ class Pruned:
     refused: list[str]
 
 
-def prune_runs(keep: int, runs: Path = RUNS) -> Pruned:
+def prune_runs(keep: int) -> Pruned:
     """Remove all runs but the newest, and those that are still under way."""
-    found = past_runs(runs)
+    found = past_runs()
     removed, size, refused = 0, 0, []
     for run in found[keep:]:
         if is_under_way(run):
@@ -59,7 +59,7 @@ def prune_runs(keep: int, runs: Path = RUNS) -> Pruned:
             refused.append(f"{run.path} could not be removed: {error.strerror}")
         else:
             removed, size = removed + 1, size + held
-    _drop_dangling(runs / LAST)
+    _drop_dangling(RUNS / LAST)
     return Pruned(removed=removed, bytes=size, kept=len(found) - removed, refused=refused)
 
 
@@ -110,45 +110,39 @@ def hide_from_git(folder: Path) -> None:
         file.write("*\n")
 
 
-class RunWriter:
-    """One run's folder below ``.raftkit/runs``."""
+def make_run_folder(path: Path) -> None:
+    """Make a run's folder below ``.raftkit/runs``, point ``last`` at it, and remove what is too old.
 
-    def __init__(self, path: Path) -> None:
-        self.path = path
-
-    def open(self) -> None:
-        """Make the folder, point ``last`` at it, and remove what is too old.
-
-        Raises:
-            OSError: It cannot be made.
-        """
-        runs = self.path.parent
-        self.path.mkdir(parents=True, exist_ok=True)
-        hide_from_git(runs.parent)
-        self.point_last_here()
-        old = sorted(f for f in runs.iterdir() if RUN_NAME.fullmatch(f.name))
-        for folder in old[:-RUNS_KEPT]:
-            if not ((folder / STRESS_FILE).exists() and is_under_way(SavedRun(folder))):
-                with contextlib.suppress(OSError):
-                    _remove(folder)
-
-    def point_last_here(self) -> None:
-        """Replace the link in one step, so that there is always one."""
-        runs = self.path.parent
-        temporary = runs / f".{LAST}.{os.getpid()}"
-        try:
-            temporary.symlink_to(self.path.name)
-            os.replace(temporary, runs / LAST)
-        except OSError:  # no links on this file system
+    Raises:
+        OSError: It cannot be made.
+    """
+    runs = path.parent
+    path.mkdir(parents=True, exist_ok=True)
+    hide_from_git(runs.parent)
+    _point_last_at(path)
+    old = sorted(f for f in runs.iterdir() if RUN_NAME.fullmatch(f.name))
+    for folder in old[:-RUNS_KEPT]:
+        if not ((folder / STRESS_FILE).exists() and is_under_way(SavedRun(folder))):
             with contextlib.suppress(OSError):
-                temporary.unlink()
+                _remove(folder)
+
+
+def _point_last_at(path: Path) -> None:
+    """Replace the link in one step, so that there is always one."""
+    temporary = path.with_name(f".{LAST}.{os.getpid()}")
+    try:
+        temporary.symlink_to(path.name)
+        os.replace(temporary, path.with_name(LAST))
+    except OSError:  # no links on this file system
+        with contextlib.suppress(OSError):
+            temporary.unlink()
 
 
 def list_as_last(folder: Path, seed: int) -> None:
     """Make the batch in a folder the last run. One that lies elsewhere gets a link among the runs, if it can."""
     runs = RUNS.resolve()
     if folder.parent.match(str(RUNS)) or folder.parent == runs:
-        RunWriter(folder).point_last_here()
+        _point_last_at(folder)
         return
     with contextlib.suppress(OSError):
         runs.mkdir(parents=True, exist_ok=True)
@@ -157,7 +151,7 @@ def list_as_last(folder: Path, seed: int) -> None:
                 earlier.path.unlink()
         link = new_run_folder(seed)
         link.symlink_to(os.path.relpath(folder, runs))
-        RunWriter(link).open()
+        make_run_folder(link)
 
 
 # -- Trace files

@@ -52,11 +52,3 @@ def was_made_at(started_in: str, folder: Path) -> bool:
     if os.path.realpath(started_in) != started_in:
         return False
     return folder in map(Path.resolve, Path(started_in, RUNS).glob("*"))
-
-
-def load_untraced(folder: Path) -> UntracedRuns | None:
-    """Return what ``raftkit test`` has written into a run's folder; None if that is missing or damaged."""
-    try:
-        return msgspec.json.decode((folder / UNTRACED_FILE).read_bytes(), type=UntracedRuns)
-    except (OSError, msgspec.DecodeError, UnicodeDecodeError, RecursionError):
-        return None

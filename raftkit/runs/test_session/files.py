@@ -10,7 +10,7 @@ from raftkit.runner.repeating.recipe import Recipe
 from raftkit.runs.after_verdict import DRAWING, failed_work
 from raftkit.runs.past.failure_folder import write_failure_folder
 from raftkit.runs.past.history import RUN_FILE
-from raftkit.runs.past.store import RunWriter
+from raftkit.runs.past.store import make_run_folder
 from raftkit.support.files import AtomicFile
 from raftkit.support.output_files import OutputFile
 from raftkit.support.output_kinds import JSON_REPORT
@@ -38,7 +38,7 @@ class ResultFiles:
             if not json_file.is_stream:
                 self._draft_files.append(json_file)
         try:
-            RunWriter(folder).open()
+            make_run_folder(folder)
         except OSError as error:
             self.warnings.append(
                 f"the run folder cannot be created: {relative_path(str(folder))}: {error.strerror}"

@@ -18,7 +18,7 @@ from raftkit.report.screen.folding import fit
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runs.batch.plan.seeds import Seeds
 from raftkit.runs.batch.plan.subjects import name_tests
-from raftkit.runs.batch.record.journal import JOURNAL_FILE, Entry, Journal, JournalReader
+from raftkit.runs.batch.record.journal import JOURNAL_FILE, Entry, Journal, read_journal
 from raftkit.runs.batch.record.run_folder import repeat_test
 from raftkit.runs.batch.tally.failure_groups import Tally
 from raftkit.runs.batch.tally.progress import RunProgress
@@ -40,7 +40,7 @@ def put(progress, *entries):
     for one in entries:
         journal.append(one)
     journal.close()
-    return sum(map(progress.add, JournalReader(progress.folder / JOURNAL_FILE, Entry).new()))
+    return sum(map(progress.add, read_journal(progress.folder / JOURNAL_FILE, Entry)))
 
 
 def test_vacuous_runs_and_errors_are_no_failures_and_no_passes():

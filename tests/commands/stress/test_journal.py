@@ -4,16 +4,17 @@ import threading
 
 from stress_fakes import entry
 
-from raftkit.runs.batch.record.journal import Entry, Journal, JournalReader
+from raftkit.runs.batch.record.journal import Entry, Journal, read_journal
 
 
 def test_what_is_written_is_read_once_and_at_once(tmp_path):
-    journal, reader = Journal(tmp_path / "j"), JournalReader(tmp_path / "j", Entry)
-    assert list(reader.new()) == []
+    path = tmp_path / "j"
+    assert list(read_journal(path, Entry)) == []
+    journal = Journal(path)
+    assert list(read_journal(path, Entry)) == []
     for seed in range(3):
         journal.append(entry(seed))
-        assert [found.seed for found in reader.new()] == [seed]
-    assert list(reader.new()) == []
+        assert [found.seed for found in read_journal(path, Entry)] == list(range(seed + 1))
 
 
 def test_a_line_that_was_cut_off_is_passed_over_and_harms_no_other(tmp_path):
@@ -23,18 +24,17 @@ def test_a_line_that_was_cut_off_is_passed_over_and_harms_no_other(tmp_path):
     journal.append(entry(1))
     path.write_bytes(path.read_bytes() + b'\n{"test": "Test0", "se')
     journal.append(entry(2))
-    assert [found.seed for found in JournalReader(path, Entry).new(to_the_end=True)] == [1, 2]
+    assert [found.seed for found in read_journal(path, Entry)] == [1, 2]
 
 
 def test_a_line_on_its_way_is_read_when_it_has_come(tmp_path):
     path = tmp_path / "j"
     Journal(path).append(entry(1))
     whole = path.read_bytes()
-    reader = JournalReader(path, Entry)
     path.write_bytes(whole[:20])
-    assert list(reader.new()) == []
+    assert list(read_journal(path, Entry)) == []
     path.write_bytes(whole)
-    assert [found.seed for found in reader.new()] == [1]
+    assert [found.seed for found in read_journal(path, Entry)] == [1]
 
 
 def test_several_writers_never_mix_their_lines(tmp_path):
@@ -48,5 +48,5 @@ def test_several_writers_never_mix_their_lines(tmp_path):
         thread.start()
     for thread in threads:
         thread.join()
-    found = [found.seed for found in JournalReader(tmp_path / "j", Entry).new(to_the_end=True)]
+    found = [found.seed for found in read_journal(tmp_path / "j", Entry)]
     assert sorted(found) == [1000 * n + seed for n in range(4) for seed in range(200)]

@@ -18,7 +18,7 @@ from raftkit.runs.batch.loop import BatchLoop
 from raftkit.runs.batch.plan.options import StopCondition
 from raftkit.runs.batch.plan.seeds import Seeds
 from raftkit.runs.batch.record.batch_folder import begin
-from raftkit.runs.batch.record.journal import JOURNAL_FILE, Entry, JournalReader
+from raftkit.runs.batch.record.journal import JOURNAL_FILE, Entry, read_journal
 from raftkit.runs.batch.views.live_view import PlainView
 from raftkit.runs.batch.workers.pool import LocalPool
 from raftkit.runs.batch.workers.task import RunTask, TaskFiles, TaskOutcome
@@ -45,7 +45,7 @@ def stress(folder: Path, worker: type[InstantWorker], runs: int) -> tuple[BatchL
     views = [PlainView(io.StringIO())]
     with BatchLoop(progress, LocalPool(2, worker), TaskFiles(), views, StopCondition()) as loop:
         loop.run()
-    return loop, list(JournalReader(folder / JOURNAL_FILE, Entry).new(to_the_end=True))
+    return loop, list(read_journal(folder / JOURNAL_FILE, Entry))
 
 
 def test_a_run_that_is_lost_with_its_workers_is_an_error_and_others_are_made(tmp_path):

@@ -7,13 +7,13 @@ from pathlib import Path
 import pytest
 from stress_fakes import FAIL
 
-from raftkit.runs.batch.record.journal import Entry, JournalReader
+from raftkit.runs.batch.record.journal import Entry, read_journal
 
 pytestmark = pytest.mark.slow
 
 
 def lines(folder: Path) -> list[Entry]:
-    return list(JournalReader(folder / "journal.jsonl", Entry).new(to_the_end=True))
+    return list(read_journal(folder / "journal.jsonl", Entry))
 
 
 def test_a_clean_run_ends_with_a_bound_on_the_rate(lab, raftkit):

@@ -12,7 +12,9 @@ from typing import Any
 
 import pytest
 
-from raftkit.commands.zoo import COLUMNS, Column, Detection, Mutant, MutantRun, read_mutants
+from raftkit.commands.zoo.columns import COLUMNS, Column
+from raftkit.commands.zoo.mutant_run import MutantRun
+from raftkit.commands.zoo.mutants import Detection, Mutant, read_mutants
 from raftkit.explain.failure import from_trace
 from raftkit.model import Failure, Limits, Result
 from raftkit.model.failure_kinds import Trait, has_trait

@@ -4,8 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.commands.zoo import Detection, ZooError, read_mutants
-from raftkit.commands.zoo.mutants import with_header
+from raftkit.commands.zoo.mutants import Detection, ZooError, read_mutants, with_header
 
 ORDER = ("lab", "oracles", "chaos")
 

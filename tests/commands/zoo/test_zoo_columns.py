@@ -4,7 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.commands.zoo import COLUMNS, Detection, Mutant, MutantRun
+from raftkit.commands.zoo.columns import COLUMNS
+from raftkit.commands.zoo.mutant_run import MutantRun
+from raftkit.commands.zoo.mutants import Detection, Mutant
 from raftkit.model import Limits, OracleSet
 
 LAB = [test.id for test in COLUMNS["lab"].tests(1)]

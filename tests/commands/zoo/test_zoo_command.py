@@ -12,7 +12,7 @@ import pytest
 from waiting import wait_for
 
 from raftkit.cli.commands import run
-from raftkit.commands.zoo import COLUMNS, Column
+from raftkit.commands.zoo.columns import COLUMNS, Column
 from raftkit.model import RunMode
 from raftkit.support.paths import impls_dir
 

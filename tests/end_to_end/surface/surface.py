@@ -10,7 +10,7 @@ from surface_json import event_fields, json_fields
 
 import raftkit
 from raftkit.cli import app
-from raftkit.commands.zoo import COLUMNS
+from raftkit.commands.zoo.columns import COLUMNS
 from raftkit.contract import PAPER_FIELDS, PAPER_METHODS, TOPICS
 from raftkit.pytest_plugin.options import add_options
 from raftkit.runs.chaos import NEMESES, SERVICES, WORKLOADS

@@ -18,8 +18,10 @@ from raftkit.commands.grade.execution.journal import JournalEntry
 from raftkit.commands.grade.gradebook import Gradebook, StudentGrade, Visibility
 from raftkit.commands.grade.gradescope_autograder import results_so_far
 from raftkit.commands.stress.json_report import stress_report
-from raftkit.commands.zoo import COLUMNS, KillMatrix, Mutant, MutantTestRun
-from raftkit.commands.zoo.matrix import cell
+from raftkit.commands.zoo.columns import COLUMNS
+from raftkit.commands.zoo.matrix import KillMatrix, cell
+from raftkit.commands.zoo.mutants import Mutant
+from raftkit.commands.zoo.run_journal import MutantTestRun
 from raftkit.model import Remark, Result, Verdict
 from raftkit.report.ending import CommandEnding
 from raftkit.report.files.json_report import encode_test, json_report

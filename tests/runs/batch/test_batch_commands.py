@@ -22,7 +22,7 @@ from waiting import children, wait_for, wait_until_ended
 from raftkit.cli import app
 from raftkit.cli.commands import run
 from raftkit.runs.batch.plan.resume import FOLLOWED
-from raftkit.runs.batch.record.journal import Entry, Journal, JournalReader
+from raftkit.runs.batch.record.journal import Entry, Journal, read_journal
 from raftkit.runs.past.lookup import find_failure
 
 __all__ = ["lab"]
@@ -87,7 +87,7 @@ def flaky(monkeypatch):
 
 
 def journal(folder="out"):
-    return list(JournalReader(Path(folder, "journal.jsonl"), Entry).new(to_the_end=True))
+    return list(read_journal(Path(folder, "journal.jsonl"), Entry))
 
 
 def report(file):

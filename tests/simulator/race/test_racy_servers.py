@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.commands.zoo import read_mutants
+from raftkit.commands.zoo.mutants import read_mutants
 from raftkit.model import Failure, Result, RunMode, Verdict
 
 pytestmark = pytest.mark.slow

@@ -14,7 +14,7 @@ from raftkit.runs.batch.record.journal import CAUSES_FILE, JOURNAL_FILE
 from raftkit.runs.batch.tally.progress import RunProgress
 from raftkit.runs.batch.views.summary import resume_command
 from raftkit.runs.past.history import RUN_FILE, STRESS_FILE
-from raftkit.runs.past.store import RunWriter, list_as_last
+from raftkit.runs.past.store import list_as_last, make_run_folder
 from raftkit.support.output_files import refuse_taken_names
 from raftkit.support.paths import RUNS, new_run_folder, relative_path
 from raftkit.support.text import sanitize_line
@@ -76,7 +76,7 @@ def begin(spec: BatchSpec, folder: Path, jobs: int) -> RunProgress:
     refuse_used_folder(folder)
     try:
         if folder.parent == RUNS.resolve():
-            RunWriter(folder).open()
+            make_run_folder(folder)
         folder.mkdir(parents=True, exist_ok=True)
         spec.save(folder)
     except OSError as error:

@@ -6,8 +6,9 @@ off, so that run is made again.
 
 import os
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
-from typing import Generic, TypeVar
+from typing import TypeVar
 
 import msgspec
 
@@ -30,7 +31,6 @@ from raftkit.runs.batch.tally.slowest_agreement import SlowAgreement
 JOURNAL_FILE = "journal.jsonl"
 CAUSES_FILE = "causes.jsonl"
 """Has each line with a whole result once more, when that result has got its cause."""
-READ_BYTES = 1 << 20
 Line = TypeVar("Line", bound=msgspec.Struct)
 
 
@@ -144,57 +144,24 @@ class Journal:
         os.close(self._file)
 
 
-class JournalReader(Generic[Line]):
-    """Reads the lines that were appended since the last call; ``kind`` is their type."""
-
-    def __init__(self, path: Path, kind: type[Line]) -> None:
-        self._path = path
-        self._at = 0
-        self._rest = b""
-        self._decode = msgspec.json.Decoder(kind).decode
-
-    def new(self, *, to_the_end: bool = False) -> Iterator[Line]:
-        """Yield the new entries.
-
-        The newest line may be incomplete, unless ``to_the_end`` says that writing has ended.
-        """
-        while data := self._read():
-            *lines, self._rest = (self._rest + data).split(b"\n")
-            yield from self._entries(lines)
-        if self._rest and (entry := self._entry(self._rest)):  # whole, or it would not decode
-            self._rest = b""
+def read_journal(path: Path, kind: type[Line]) -> Iterator[Line]:
+    """Yield the whole lines of a journal, as values of the type ``kind``. A missing journal has none."""
+    decode = msgspec.json.Decoder(kind).decode
+    with suppress(FileNotFoundError), open(path, "rb") as file:
+        for line in file:
+            try:
+                entry = decode(line)
+            except (msgspec.DecodeError, UnicodeDecodeError):
+                continue  # the first line is empty, and a kill may have cut off any other
             yield entry
-        elif to_the_end:
-            self._rest = b""
-
-    def _read(self) -> bytes:
-        try:
-            with open(self._path, "rb") as file:
-                file.seek(self._at)
-                data = file.read(READ_BYTES)
-        except FileNotFoundError:
-            return b""
-        self._at += len(data)
-        return data
-
-    def _entries(self, lines: list[bytes]) -> Iterator[Line]:
-        for line in lines:
-            if entry := self._entry(line):
-                yield entry
-
-    def _entry(self, line: bytes) -> Line | None:
-        try:
-            return self._decode(line) if line else None
-        except (msgspec.DecodeError, UnicodeDecodeError):
-            return None
 
 
 def earlier_runs(folder: Path, spec: BatchSpec) -> Iterator[Entry]:
     """Yield the runs in a batch's folder that need not be made again, with the causes that were found for them."""
-    causes = JournalReader(folder / CAUSES_FILE, Entry).new(to_the_end=True)
+    causes = read_journal(folder / CAUSES_FILE, Entry)
     explained = {(entry.test, entry.seed): entry for entry in causes}
     tests = {test.name for test in spec.tests}
-    for entry in JournalReader(folder / JOURNAL_FILE, Entry).new(to_the_end=True):
+    for entry in read_journal(folder / JOURNAL_FILE, Entry):
         has_planned_seed = (
             spec.seeds.index_of(entry.seed) >= 0 or (entry.test, entry.seed) in spec.pinned_runs
         )

@@ -19,7 +19,7 @@ from raftkit.runs.batch.dask.cluster import DaskCluster
 from raftkit.runs.batch.dask.pool import TaskChunk, run_chunk
 from raftkit.runs.batch.dask.results import receive_outcomes
 from raftkit.runs.batch.dask.version_check import engine
-from raftkit.runs.batch.record.journal import Entry, JournalReader
+from raftkit.runs.batch.record.journal import Entry, read_journal
 from raftkit.runs.batch.workers.suite_worker import SuiteWorker
 from raftkit.runs.batch.workers.task import BatchTask
 
@@ -70,7 +70,7 @@ def lines(folder: str) -> list[dict]:
     """The journal, in the order of tests and seeds, without what may differ."""
     found = [
         {name: value for name, value in msgspec.to_builtins(entry).items() if name not in WALL}
-        for entry in JournalReader(Path(folder) / "journal.jsonl", Entry).new(to_the_end=True)
+        for entry in read_journal(Path(folder) / "journal.jsonl", Entry)
     ]
     for line in found:
         for check in line.get("checks", ()):
