@@ -18,6 +18,7 @@ from raftkit.model import Limits, RunMode
 from raftkit.report.screen.terminal import print_text
 from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
 from raftkit.support.exit_codes import Exit
+from raftkit.support.paths import impls_dir
 
 if TYPE_CHECKING:
     from raftkit.commands.debug.searches import DebugOptions
@@ -176,7 +177,6 @@ def debug_session(
     from raftkit.runs.options import mode_options
     from raftkit.runs.past.test_names import test_name
     from raftkit.suite import find_tests, suites_dir
-    from raftkit.support.paths import impls_dir
     from raftkit.worlds.inline import check_implementation
 
     restart_like_runner_child()  # the test runs in this process

@@ -11,6 +11,7 @@ import typer
 from raftkit.cli.options import parse_option
 from raftkit.cli.output_options import output_file, output_path
 from raftkit.report.screen.terminal import print_text
+from raftkit.support.option_values import parse_duration
 from raftkit.support.output_files import OutputFile
 from raftkit.support.output_kinds import GRADESCOPE_RESULTS
 
@@ -74,7 +75,6 @@ def autograder(
     from raftkit.commands.grade.output.summary import student_line
     from raftkit.commands.grade.rubric.reader import load_rubric
     from raftkit.commands.grade.session import isolation_level
-    from raftkit.support.option_values import parse_duration
     from raftkit.worlds.sandbox import allowing_chroot
 
     OutputFile(results, GRADESCOPE_RESULTS).remove()  # after a failure, old results would pass for these

@@ -11,6 +11,7 @@ from raftkit.course.names import (
     choose_service_naming,
     naming_in,
 )
+from raftkit.course.tinykv import is_tinykv
 from raftkit.errors import RaftkitError, SuiteError
 from raftkit.model import KV
 
@@ -44,7 +45,6 @@ def name_tests_as_asked(implementation: str | None, *asked: str | None, runs_tes
 
 def _is_tinykv(implementation: str | None) -> bool:
     from raftkit.contract import default_implementation, locate
-    from raftkit.course.tinykv import is_tinykv
     from raftkit.support.paths import impls_dir
 
     with suppress(RaftkitError, OSError):  # the command itself says what is wrong with the implementation

@@ -21,7 +21,7 @@ from raftkit.cli.default_failure import RUN_FORMS, FailedRun, choose_failure
 from raftkit.cli.naming import answer_about_run
 from raftkit.cli.options import JOBS_NAMES, parse_jobs, parse_option, refuse_with
 from raftkit.cli.tracing import is_of_other_simulator, new_failure_for, trace_if_needed
-from raftkit.report.screen.terminal import print_text
+from raftkit.report.screen.terminal import open_screen, print_text
 from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
 from raftkit.support.exit_codes import Exit
 
@@ -56,7 +56,6 @@ def replay(
     If an event differs, raftkit shows the first difference, and the exit code is 1. If another simulator version has
     stored the failure, raftkit makes a new run of its seed, and compares only the kind of failure.
     """
-    from raftkit.report.screen.terminal import open_screen
     from raftkit.runs.past.lookup import find_run
     from raftkit.runs.past.replay import replay_suite
     from raftkit.runs.past.replay_text import show_replay

@@ -9,6 +9,7 @@ from raftkit.cli.help_text import CommandGroup
 from raftkit.cli.naming import answer_about_run
 from raftkit.course.names import rename_tests
 from raftkit.report.screen.terminal import open_screen, print_error, print_text
+from raftkit.support.paths import RUNS
 
 app = CommandGroup(
     help="List, show or remove past sessions.",
@@ -32,7 +33,6 @@ def list_runs() -> None:
     """
     from raftkit.runs.past.lookup import all_runs, last_run_id
     from raftkit.runs.past.text import runs_table
-    from raftkit.support.paths import RUNS
 
     found = all_runs()
     if not found:

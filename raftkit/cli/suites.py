@@ -10,6 +10,7 @@ from raftkit.cli.completion import complete_tests
 from raftkit.cli.help_text import CommandGroup
 from raftkit.cli.naming import name_tests_as_asked
 from raftkit.course.names import rename_tests, shown_part
+from raftkit.errors import SuiteError
 from raftkit.report.screen.terminal import print_error, print_text
 from raftkit.support.exit_codes import Exit
 from raftkit.support.text import pluralize
@@ -56,7 +57,6 @@ def list_suites(
 ) -> None:
     """List tests, each with its name, its number of servers and its title."""
     from raftkit.suite import find_tests, load_suite, suites_dir
-    from raftkit.support.text import pluralize
 
     name_tests_as_asked(None, *names or (), runs_tests=False)
     named = names or [str(path) for path in sorted(suites_dir().rglob("*.yaml"))]
@@ -78,7 +78,6 @@ def check(
     ],
 ) -> int:
     """Check suites for mistakes, without running them."""
-    from raftkit.errors import SuiteError
     from raftkit.suite import all_mistakes, load_suite
 
     refused = 0

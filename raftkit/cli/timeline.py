@@ -13,6 +13,7 @@ from raftkit.errors import RaftkitError
 from raftkit.report.screen.terminal import print_text
 from raftkit.support.output_files import free_path, may_replace
 from raftkit.support.output_kinds import TIMELINE
+from raftkit.support.paths import RESULT_FILE, TRACE_FILE, relative_path
 
 
 def timeline(
@@ -29,7 +30,6 @@ def timeline(
     """
     from raftkit.report.timeline import write_report
     from raftkit.runs.past.lookup import find_trace
-    from raftkit.support.paths import RESULT_FILE, TRACE_FILE, relative_path
 
     run = choose_failure(run).name
     answer_about_run(run)

@@ -7,7 +7,7 @@ from typing import TypeVar
 import pytest
 from msgspec import UNSET
 
-from raftkit.errors import refuse_other_simulator
+from raftkit.errors import RaftkitError, refuse_other_simulator
 from raftkit.model import (
     LARGEST_CLOCK_FACTOR,
     Clock,
@@ -38,7 +38,6 @@ def parse_settings(config: pytest.Config, session_folder: Path) -> Settings:
     """
     # Under pytest-xdist, projects without suites load this module too, and these imports are slow.
     from raftkit.contract import default_implementation, locate, title_of, with_tested_subclass
-    from raftkit.errors import RaftkitError
     from raftkit.runner.setup.subject import require_utf8_paths
 
     start_folder = config.invocation_params.dir

@@ -18,6 +18,8 @@ from raftkit.report.screen.terminal import open_screen, print_text
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.explaining.examining_limits import EXAMINING_SECONDS, expected_seconds
 from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.runner.setup.go_lab import edition_for
+from raftkit.runner.setup.left_out import impossible_faults, runnable_tests
 from raftkit.runner.setup.subject import implementation_name, scope_for
 from raftkit.runs.batch.finding_search import FindingSearch
 from raftkit.runs.batch.plan.offered_parts import lacking_part, offered_parts
@@ -165,9 +167,6 @@ def _fits(test: Test, fits: NameFilter | None) -> bool:
 def _planned_tests(
     tests: list[Test], version: Implementation, options: BatchOptions
 ) -> tuple[PlannedTest, ...]:
-    from raftkit.runner.setup.go_lab import edition_for
-    from raftkit.runner.setup.left_out import runnable_tests
-
     kept, left_out = runnable_tests(edition_for(locate(version.spec), options.mode), tests)
     if left_out:
         print_text(left_out)
@@ -191,9 +190,6 @@ def tested_chaos(options: ChaosOptions) -> PlannedTest:
 
 def _possible(chaos: ChaosOptions, version: Implementation, mode: RunMode) -> ChaosOptions:
     """Leave out the faults and services that the implementation does not support, and add its optional parts."""
-    from raftkit.runner.setup.go_lab import edition_for
-    from raftkit.runner.setup.left_out import impossible_faults
-
     location = locate(version.spec)
     edition = edition_for(location, mode)
     impossible = impossible_faults(location, mode) | (

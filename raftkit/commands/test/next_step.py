@@ -6,10 +6,13 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from raftkit.commands.fitting_chaos_tests import fitting_chaos_tests
+from raftkit.contract import edition_of, has_own_service, locate, name_for_tests
 from raftkit.course.names import service_part
+from raftkit.errors import ContractError
 from raftkit.model import KV, STORM, Clock
 from raftkit.report.reported_result import A_WHILE, next_line
 from raftkit.support.option_values import seeds_text
+from raftkit.support.paths import impls_dir
 
 if TYPE_CHECKING:
     from raftkit.commands.test.options import Options
@@ -35,9 +38,7 @@ def next_step(options: Options, implementation: str) -> str:
 
 def _lacks_races(options: Options, implementation: str) -> bool:
     """Whether a Go lab has run without ``--race``. Its course asks for that in every part."""
-    from raftkit.contract import locate
     from raftkit.runner.setup.left_out import can_seek_races
-    from raftkit.support.paths import impls_dir
 
     location = locate(implementation, impls=impls_dir())
     return location.language.is_package and not options.mode.race and can_seek_races(location, options.mode)
@@ -45,10 +46,7 @@ def _lacks_races(options: Options, implementation: str) -> bool:
 
 def _service_left_out(options: Options) -> str:
     """Return a line that says how to test the user's key/value service, after all tests of its Raft have passed."""
-    from raftkit.contract import has_own_service, locate, name_for_tests
-    from raftkit.errors import ContractError
     from raftkit.runs.options import run_options
-    from raftkit.support.paths import impls_dir
 
     if options.names or KV in options.default_names or not options.wants_all_tests:
         return ""
@@ -64,12 +62,10 @@ def _service_left_out(options: Options) -> str:
 
 def _storms_left_out(options: Options, implementation: str) -> str:
     """Return a line that says how to run them; empty when the run had them, or had no part that they build on."""
-    from raftkit.contract import edition_of, locate
     from raftkit.runner.setup.left_out import runnable_tests
     from raftkit.runs.options import run_options
     from raftkit.runs.test_session.plan import storm_seeds
     from raftkit.suite import find_tests, part_named, suites_dir
-    from raftkit.support.paths import impls_dir
 
     parts = {
         "" if service_part(name) else part_named(name) for name in options.names or options.default_names

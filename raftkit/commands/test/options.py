@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from raftkit.contract import locate
 from raftkit.course.name_filter import NameFilter
 from raftkit.model import Limits, Profile, RunMode
 from raftkit.runs.test_session.settings import Settings
@@ -61,8 +62,6 @@ class Options:
 
     def make_settings(self, implementation: str) -> Settings:
         """Return the settings of a session that begins now, for the implementation that has been found."""
-        from raftkit.contract import locate
-
         # Usually only one of several similar failures is examined, because `raftkit why` can do the others later. But a
         # program that reads a report cannot call `why`, and -v prints each failure right after its log.
         needs_every_line = bool(self.json or self.junit or self.verbose)
