@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import TYPE_CHECKING, Annotated
 
@@ -11,6 +11,7 @@ import typer
 from raftkit.cli import restart_like_runner_child
 from raftkit.cli.default_failure import FailedRun, choose_failure
 from raftkit.cli.naming import answer_about_run
+from raftkit.cli.option_groups import with_option_groups
 from raftkit.cli.tracing import find_line_if_needed, is_of_other_simulator, new_failure_for, trace_if_needed
 from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
@@ -26,54 +27,76 @@ if TYPE_CHECKING:
 DELVE_PORT = 2345
 """The default of VS Code and GoLand, too."""
 
-OtherImplementation = Annotated[
-    str | None,
-    typer.Option(
-        metavar="SPEC", help="Test another implementation. Default: the implementation that failed."
-    ),
-]
-WithoutIsolation = Annotated[
-    bool,
-    typer.Option(
-        "--no-isolate",
-        help="Run without isolation, even if the failed run was isolated. Use this only for code that you trust.",
-    ),
-]
-BreakAt = Annotated[
-    str | None,
-    typer.Option(metavar="TIME", help="Stop at this virtual time, such as 2.310s."),
-]
-BreakOn = Annotated[
-    list[str] | None,
-    typer.Option(
-        metavar="WHAT",
-        help="Stop at each matching log line ('VOTE server=2 term=4'), or at each call of a handler "
-        "('append_entries server=0').",
-    ),
-]
-BreakBeforeFailure = Annotated[
-    bool,
-    typer.Option("--break-before-failure", help="Stop 200 ms of virtual time before the failure."),
-]
-BreakServer = Annotated[
-    int | None,
-    typer.Option(
-        metavar="N",
-        min=0,
-        max=1_000_000,
-        help="When stopping at a given time, stop in this server's code.",
-    ),
-]
+
+@dataclass(frozen=True, kw_only=True)
+class ReplayOptions:
+    """The options that ``debug`` and ``replay`` share: which code runs, and where a debugger stops."""
+
+    impl: Annotated[
+        str | None,
+        typer.Option(
+            metavar="SPEC", help="Test another implementation. Default: the implementation that failed."
+        ),
+    ] = None
+    no_isolate: Annotated[
+        bool,
+        typer.Option(
+            "--no-isolate",
+            help="Run without isolation, even if the failed run was isolated. Use this only for code that you trust.",
+        ),
+    ] = False
+    break_at: Annotated[
+        str | None,
+        typer.Option(metavar="TIME", help="Stop at this virtual time, such as 2.310s."),
+    ] = None
+    break_on: Annotated[
+        list[str] | None,
+        typer.Option(
+            metavar="WHAT",
+            help="Stop at each matching log line ('VOTE server=2 term=4'), or at each call of a handler "
+            "('append_entries server=0').",
+        ),
+    ] = None
+    break_before_failure: Annotated[
+        bool,
+        typer.Option("--break-before-failure", help="Stop 200 ms of virtual time before the failure."),
+    ] = False
+    server: Annotated[
+        int | None,
+        typer.Option(
+            metavar="N",
+            min=0,
+            max=1_000_000,
+            help="When stopping at a given time, stop in this server's code.",
+        ),
+    ] = None
+
+    def for_debugger(self) -> DebugOptions:
+        """Read the options.
+
+        Raises:
+            RaftkitError: A moment or a condition is not understood.
+        """
+        from raftkit.commands.debug.searches import DebugOptions
+        from raftkit.runner.instruments.debugger import Condition, parse_time
+
+        at_ns = None if self.break_at is None else parse_time(self.break_at)
+        if self.break_at is not None and at_ns is None:
+            raise RaftkitError(f"--break-at {self.break_at!r} is not a time: write 2.310s or 850ms")
+        return DebugOptions(
+            impl=self.impl,
+            no_isolate=self.no_isolate,
+            at_ns=at_ns,
+            on=tuple(map(Condition.parse, self.break_on or ())),
+            before_failure=self.break_before_failure,
+            server=self.server,
+        )
 
 
+@with_option_groups()
 def debug(
+    shared: ReplayOptions,
     run: FailedRun = None,
-    impl: OtherImplementation = None,
-    no_isolate: WithoutIsolation = False,
-    break_at: BreakAt = None,
-    break_on: BreakOn = None,
-    break_before_failure: BreakBeforeFailure = False,
-    server: BreakServer = None,
     listen: Annotated[
         bool,
         typer.Option(
@@ -98,41 +121,11 @@ def debug(
     """
     if port is not None and not listen:
         raise typer.BadParameter("this option works only with --listen", param_hint="--port")
-    options = debug_options(impl, no_isolate, break_at, break_on, break_before_failure, server)
+    options = shared.for_debugger()
     if listen:
         options = replace(options, port=DELVE_PORT if port is None else port)
     code = open_debugger(run, options)
     return Exit.PASSED if code is Exit.INTERRUPTED else code  # most sessions end before their test does
-
-
-def debug_options(
-    impl: str | None,
-    no_isolate: bool,
-    at: str | None,
-    on: list[str] | None,
-    before_failure: bool,
-    server: int | None,
-) -> DebugOptions:
-    """Read the options.
-
-    Raises:
-        RaftkitError: A moment or a condition is not understood.
-    """
-    from raftkit.commands.debug.searches import DebugOptions
-    from raftkit.runner.instruments.debugger import Condition, parse_time
-
-    at_ns = None if at is None else parse_time(at)
-    if at is not None and at_ns is None:
-        raise RaftkitError(f"--break-at {at!r} is not a time: write 2.310s or 850ms")
-    conditions = tuple(map(Condition.parse, on or ()))
-    return DebugOptions(
-        impl=impl,
-        no_isolate=no_isolate,
-        at_ns=at_ns,
-        on=conditions,
-        before_failure=before_failure,
-        server=server,
-    )
 
 
 def open_debugger(run: str | None, options: DebugOptions) -> Exit:

@@ -2,6 +2,7 @@
 
 import re
 from contextlib import suppress
+from typing import TYPE_CHECKING
 
 from raftkit.course.names import (
     OWN_NAMING,
@@ -14,6 +15,9 @@ from raftkit.course.names import (
 from raftkit.course.tinykv import is_tinykv
 from raftkit.errors import RaftkitError, SuiteError
 from raftkit.model import KV
+
+if TYPE_CHECKING:
+    from raftkit.contract import Location
 
 _LATER_PART = re.compile(r"(?<![\w./-])(?P<test>\w*)(?P<lab>[34])[A-D](?![\w./-])", re.IGNORECASE)
 """``3A`` or ``TestBasicAgree3B``, but not in a path. MIT's 3A is elections, and TinyKV's is the change of members."""
@@ -43,12 +47,19 @@ def name_tests_as_asked(implementation: str | None, *asked: str | None, runs_tes
     _choose_for_service(implementation, words)
 
 
-def _is_tinykv(implementation: str | None) -> bool:
+def _locate(implementation: str | None, *, service: bool = False) -> "Location":
+    """Find the named implementation, or else the one in the current folder."""
     from raftkit.contract import default_implementation, locate
     from raftkit.support.paths import impls_dir
 
+    named = implementation or default_implementation(service=service)
+    return locate(named, impls=impls_dir(), service=service)
+
+
+def _is_tinykv(implementation: str | None) -> bool:
+
     with suppress(RaftkitError, OSError):  # the command itself says what is wrong with the implementation
-        location = locate(implementation or default_implementation(), impls=impls_dir())
+        location = _locate(implementation)
         return location.language.is_package and is_tinykv(location.path.parent)
     return False
 
@@ -62,11 +73,8 @@ def or_default(names: list[str], implementation: str | None) -> list[str]:
 
 def _is_service(implementation: str | None) -> bool:
     """Whether the implementation, or the one in the current folder, is a key/value service."""
-    from raftkit.contract import default_implementation, locate
-    from raftkit.support.paths import impls_dir
-
     try:
-        return bool(locate(implementation or default_implementation(), impls=impls_dir()).service)
+        return bool(_locate(implementation).service)
     except (RaftkitError, OSError):  # the command itself says what is wrong with the implementation
         return False
 
@@ -85,16 +93,14 @@ def answer_about_run(run: str) -> None:
 
 
 def _choose_for_service(implementation: str | None, words: str) -> None:
-    from raftkit.contract import default_implementation, locate, service_naming
-    from raftkit.support.paths import impls_dir
+    from raftkit.contract import service_naming
 
     naming = SERVICE_NAMINGS[2022]
     is_in_service = _is_service(implementation)
     parts = (part for each in SERVICE_NAMINGS.values() for part in each.values())
     if is_in_service or any(name in words.upper() for name in ("KV", *parts)):
         with suppress(RaftkitError, OSError):
-            named = implementation or default_implementation(service=True)
-            if (service := locate(named, impls=impls_dir(), service=True).service) is not None:
+            if (service := _locate(implementation, service=True).service) is not None:
                 naming = service_naming(service)
                 if not service.code.language.is_package and re.search(r"4[AB]\b", words, re.IGNORECASE):
                     naming = SERVICE_NAMINGS[2024]  # a service in Python belongs to no edition
@@ -102,10 +108,9 @@ def _choose_for_service(implementation: str | None, words: str) -> None:
 
 
 def _naming_of(implementation: str | None) -> Naming:
-    from raftkit.contract import default_implementation, edition_of, locate
-    from raftkit.support.paths import impls_dir
+    from raftkit.contract import edition_of
 
     try:
-        return edition_of(locate(implementation or default_implementation(), impls=impls_dir())).part_names
+        return edition_of(_locate(implementation)).part_names
     except (RaftkitError, OSError):  # a command that needs the implementation says what is wrong with it
         return OWN_NAMING

@@ -51,7 +51,7 @@ def with_option_groups(**own_help: str) -> Callable[[Command], Command]:
 
 def _parameters(function: Callable[..., object]) -> list[Parameter]:
     """Return them as keyword-only, so that one without a default may follow one that has a default."""
-    parameters = inspect.signature(function).parameters.values()
+    parameters = inspect.signature(function, eval_str=True).parameters.values()
     return [parameter.replace(kind=Parameter.KEYWORD_ONLY) for parameter in parameters]
 
 

@@ -8,17 +8,12 @@ import typer
 
 from raftkit.cli.completion import complete_runs
 from raftkit.cli.debug import (
-    BreakAt,
-    BreakBeforeFailure,
-    BreakOn,
-    BreakServer,
-    OtherImplementation,
-    WithoutIsolation,
-    debug_options,
+    ReplayOptions,
     open_debugger,
 )
 from raftkit.cli.default_failure import RUN_FORMS, FailedRun, choose_failure
 from raftkit.cli.naming import answer_about_run
+from raftkit.cli.option_groups import with_option_groups
 from raftkit.cli.options import JOBS_NAMES, parse_jobs, parse_option, refuse_with
 from raftkit.cli.tracing import is_of_other_simulator, new_failure_for, trace_if_needed
 from raftkit.report.screen.terminal import open_screen, print_text
@@ -26,14 +21,10 @@ from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
 from raftkit.support.exit_codes import Exit
 
 
+@with_option_groups()
 def replay(
+    shared: ReplayOptions,
     run: FailedRun = None,
-    impl: OtherImplementation = None,
-    no_isolate: WithoutIsolation = False,
-    break_at: BreakAt = None,
-    break_on: BreakOn = None,
-    break_before_failure: BreakBeforeFailure = False,
-    server: BreakServer = None,
     when_decided: Annotated[
         bool,
         typer.Option(
@@ -62,34 +53,33 @@ def replay(
 
     if jobs and not when_decided:
         raise typer.BadParameter("this option works only with --when-decided", param_hint="--jobs")
-    if break_at is not None or break_on or break_before_failure:
+    if shared.break_at is not None or shared.break_on or shared.break_before_failure:
         if when_decided:
             refuse_with("--when-decided", "a debugger")
-        return open_debugger(
-            run, debug_options(impl, no_isolate, break_at, break_on, break_before_failure, server)
-        )
+        return open_debugger(run, shared.for_debugger())
     workers = parse_option("--jobs", parse_jobs, jobs)
     run = choose_failure(run).name
     answer_about_run(run)
     found = find_run(run)
+    impl = shared.impl
     with interrupt_on_signals():
         if is_of_other_simulator(found):
             if not when_decided:
                 from raftkit.commands.rerun_seed import rerun_seed
 
-                new_failure = rerun_seed(found, impl, no_isolate=no_isolate, shows_code=True)
+                new_failure = rerun_seed(found, impl, no_isolate=shared.no_isolate, shows_code=True)
                 return Exit.PASSED if new_failure else Exit.FAILED
-            found, impl = new_failure_for("--when-decided", found, impl, no_isolate=no_isolate), None
+            found, impl = new_failure_for("--when-decided", found, impl, no_isolate=shared.no_isolate), None
 
         if when_decided:
             from raftkit.commands.when_decided.session import replay_and_search
 
-            return replay_and_search(found, impl, workers, no_isolate=no_isolate)
+            return replay_and_search(found, impl, workers, no_isolate=shared.no_isolate)
         if found.is_gotest(found.selected_test):
             from raftkit.runs.gotest.replay import replay_gotest
 
-            return replay_gotest(found, impl, no_isolate=no_isolate)
-        return show_replay(replay_suite(found, impl, no_isolate=no_isolate), open_screen())
+            return replay_gotest(found, impl, no_isolate=shared.no_isolate)
+        return show_replay(replay_suite(found, impl, no_isolate=shared.no_isolate), open_screen())
 
 
 def diff(
