@@ -1,6 +1,8 @@
 """Asks a copy of a server before a missed save fails a test. ``judging/missed_saves.py`` has the rule."""
 
+from collections.abc import Sequence
 from functools import partial
+from typing import Any
 
 from raftkit.cluster import Cluster
 from raftkit.cluster.raft_group import RaftGroup
@@ -10,8 +12,9 @@ from raftkit.runner.instruments.instrument import Instrument
 from raftkit.runner.judging.judgement import Judgement
 from raftkit.runner.judging.missed_saves import with_witness
 from raftkit.runner.side_runs.restarted_copy import Disk
-from raftkit.runner.side_runs.saved_disks import LastDisks
+from raftkit.runner.side_runs.saved_disks import ask_for_votes
 from raftkit.runner.simulated_run import SimulatedRun
+from raftkit.trace.copies import Numbers
 
 
 class MissedSaves(Instrument):
@@ -37,6 +40,12 @@ class MissedSaves(Instrument):
     def review(self, run: SimulatedRun, judgement: Judgement) -> Judgement:
         if judgement.failure is None:
             return judgement
-        disks = LastDisks(run, self._kept_disks)
-        failure = with_witness(judgement.failure, run.oracle_runner.record, disks, run.cluster.trace.lines)
+        self._run = run
+        failure = with_witness(judgement.failure, run.oracle_runner.record, self, run.cluster.trace.lines)
         return Judgement(judgement.verdict, failure)
+
+    def ask(self, server: int, line: int, method: str, requests: Sequence[Numbers]) -> list[Any]:
+        """Return the replies of a copy that starts from a server's disk."""
+        # Most oracles end the run before its server saves again. The others have asked to keep a disk.
+        disk = self._kept_disks.get((server, line)) or self._run.cluster.saved(server)
+        return ask_for_votes(self._run, server, disk, requests)

@@ -43,8 +43,7 @@ def _accept_fixed_first_leader(run: SimulatedRun) -> None:
         return
     # A debugger would stop in the copies, and a checked run has passed already.
     if not isinstance(run.request.purpose, ForDebugger | ForCheck):
-        side_run = RestartedCopy(run.request, run.test, run.group, run.oracle_runner.record.reader)
-        if not is_fixed_leader(*facts.unelected_leader, run.test.servers, side_run):
+        if not is_fixed_leader(*facts.unelected_leader, run.test.servers, RestartedCopy(run)):
             return
     facts.missing.clear()
 
@@ -69,7 +68,7 @@ def _failure_of_servers(run: SimulatedRun) -> Failure | None:
 
 def _broken_promise(run: SimulatedRun) -> Failure | None:
     """Return what clones show. They rest on the same conventions as the oracle of that rule."""
-    failure = run.promises.find_broken(run.request, run.test)
+    failure = run.promises.find_broken(run)
     if failure is None:
         return None
     oracle = "one_vote" if failure.kind == "VotedTwice" else "saved_first"
@@ -80,8 +79,7 @@ def _failure_of_first_leader(run: SimulatedRun) -> Failure | None:
     objections = run.oracle_runner.objections
     if objections.to_first_leader is None:
         return None
-    side_run = RestartedCopy(run.request, run.test, run.group, run.oracle_runner.record.reader)
-    failure = with_rival(objections.to_first_leader, run.test.servers, side_run)
+    failure = with_rival(objections.to_first_leader, run.test.servers, RestartedCopy(run))
     if failure is not None:
         objections.on_confirmed(Convention.FIRST_LEADER_IS_ELECTED)
     return failure

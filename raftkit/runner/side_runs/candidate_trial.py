@@ -9,33 +9,30 @@ not show when the handler ran, so either of these may have happened:
 So a copy of the server starts alone, where it must begin a term itself, and then gets the request in that term.
 """
 
-from dataclasses import dataclass
-
-from msgspec.structs import replace
+import msgspec
 
 from raftkit.model import Failure, seconds
 from raftkit.model.evidence import Evidence
-from raftkit.runner.side_runs.restarted_copy import Disk, RestartedCopy
-from raftkit.trace import Event, RpcReplied, RpcSent
-from raftkit.trace.calls import Call, read_request
+from raftkit.runner.side_runs.restarted_copy import Disk, Request, RestartedCopy
+from raftkit.trace.calls import Call
 from raftkit.trace.messages import key_of
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class GrantedVote:
+class GrantedVote(msgspec.Struct, frozen=True, kw_only=True):
     """A vote for another server, with all that is needed to ask a copy of the voter again.
 
     Attributes:
-        call: The request as the trace shows it. ``method`` and ``args`` are what the handler was called with.
+        call: The request as the trace shows it.
         disk: What the voter had saved when the request was delivered.
     """
 
+    voter: int
+    candidate: int
     call: Call
     term: int
     at_ns: int
     disk: Disk
-    method: str
-    args: bytes
+    request: Request
 
 
 def double_vote(vote: GrantedVote, asked_ns: int) -> Failure:
@@ -43,8 +40,8 @@ def double_vote(vote: GrantedVote, asked_ns: int) -> Failure:
 
     ``asked_ns`` is when the voter itself first asked for votes in that term.
     """
-    voter = vote.call.target
-    candidate = vote.call.source
+    voter = vote.voter
+    candidate = vote.candidate
     return Failure(
         kind="VotedTwice",
         summary=f"server {voter} voted twice in term {vote.term}",
@@ -60,37 +57,25 @@ def double_vote(vote: GrantedVote, asked_ns: int) -> Failure:
 
 def votes_as_candidate(vote: GrantedVote, side_run: RestartedCopy) -> bool | None:
     """Return whether a copy that asks for votes grants the request in the same term; None if that does not show."""
-    voter = vote.call.target
-    own_terms: list[int] = []
-    replies: list[object] = []
 
-    def on_sent(event: Event) -> None:
-        assert isinstance(event, RpcSent)
-        ballot = read_request(event).ballot
-        if ballot is not None:
-            own_terms.append(ballot.term)
+    def own_term() -> int | None:
+        return next((call.ballot.term for call in side_run.sent if call.ballot is not None), None)
 
-    def on_replied(event: Event) -> None:
-        assert isinstance(event, RpcReplied)
-        replies.append(event.reply)
-
-    def begin() -> None:
-        side_run.start(voter, vote.disk)
-        side_run.wait(lambda: bool(own_terms))
-        if own_terms:
+    def main() -> None:
+        side_run.start(vote.voter, vote.disk)
+        side_run.wait(lambda: own_term() is not None)
+        if (term := own_term()) is not None:
             # The disk may have the vote's term already. Then the copy stands in a later one, and is asked in that.
             term_field = key_of(vote.call.request.args, "term")
-            numbers = None if own_terms[0] == vote.term else {term_field: own_terms[0]}
-            side_run.cluster.network.hand_in(vote.call.source, voter, vote.method, vote.args, numbers)
-            side_run.wait(lambda: bool(replies))
-        side_run.is_over = True
+            numbers = None if term == vote.term else {term_field: term}
+            side_run.ask(vote.candidate, vote.voter, vote.request, numbers)
 
-    side_run.trace.subscribe(on_sent, RpcSent)
-    side_run.trace.subscribe(on_replied, RpcReplied)
-    side_run.run(begin)
-    if not (own_terms and replies):
+    side_run.run(main)
+    term = own_term()
+    if term is None or not side_run.replies:
         return None  # for example, a lone server with PreVote never becomes a candidate
-    is_granted = side_run.reader.read_side_reply(replace(vote.call, term=own_terms[0]), replies[0])
-    if not is_granted and own_terms[0] != vote.term and side_run.cluster.network.names.renames_terms:
+    asked = msgspec.structs.replace(vote.call, term=term)
+    is_granted = side_run.reader.read_side_reply(asked, side_run.replies[0])
+    if not is_granted and term != vote.term and side_run.cluster.network.names.renames_terms:
         return None  # the real request has its term under another name, so it may have kept the old one
     return is_granted

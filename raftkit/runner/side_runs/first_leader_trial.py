@@ -10,8 +10,7 @@ from dataclasses import replace
 
 from raftkit.model import Failure
 from raftkit.runner.side_runs.restarted_copy import RestartedCopy
-from raftkit.trace import Event, RpcSent
-from raftkit.trace.calls import Call, read_request
+from raftkit.trace.calls import Call
 
 
 def with_rival(unelected: Failure, servers: int, side_run: RestartedCopy) -> Failure | None:
@@ -45,19 +44,12 @@ def _requests_without(
     leader: int, servers: int, side_run: RestartedCopy, *, until: Callable[[Call], bool]
 ) -> list[Call]:
     """Start the other servers, and return what they send, up to the request that is waited for."""
-    calls: list[Call] = []
 
-    def on_sent(event: Event) -> None:
-        assert isinstance(event, RpcSent)
-        calls.append(read_request(event))
-        if until(calls[-1]):
-            side_run.is_over = True
-
-    def begin() -> None:
+    def main() -> None:
         for server in range(servers):
             if server != leader:
                 side_run.start(server, (b"", b"", None))
+        side_run.wait(lambda: any(map(until, side_run.sent)))
 
-    side_run.trace.subscribe(on_sent, RpcSent)
-    side_run.run(begin)
-    return calls
+    side_run.run(main)
+    return side_run.sent

@@ -8,21 +8,24 @@ more, which begins behind what it had accepted: a follower that remembers its en
 """
 
 from collections import deque
+from functools import partial
 from itertools import islice
+from typing import TYPE_CHECKING
 
 import msgspec
 
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.model import Failure, seconds
 from raftkit.oracles import Record, TakesByKind
-from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.candidate_trial import GrantedVote, double_vote, votes_as_candidate
-from raftkit.runner.side_runs.restarted_copy import Disk, RestartedCopy
+from raftkit.runner.side_runs.restarted_copy import Disk, Request, RestartedCopy
 from raftkit.runner.side_runs.vote_trial import Vote, find_forgotten_vote
-from raftkit.suite import Test
-from raftkit.trace import Event, RpcDelivered, RpcReplied
+from raftkit.trace import RpcDelivered, RpcReplied
 from raftkit.trace.calls import Call
 from raftkit.trace.messages import AppendRequest
+
+if TYPE_CHECKING:
+    from raftkit.runner.simulated_run import SimulatedRun
 
 TRIED = 2
 """How many votes and how many successes: the last ones, which are the least like each other's."""
@@ -36,7 +39,7 @@ class Success(msgspec.Struct):
         call: The request that has brought them.
         disk: What the follower had saved when its reply left.
         next_call: The leader's next message, which begins behind them.
-        method: That message's method, and what it was called with.
+        next_request: That message as its handler got it.
     """
 
     follower: int
@@ -47,8 +50,7 @@ class Success(msgspec.Struct):
     disk: Disk
     call: Call
     next_call: Call | None = None
-    method: str = ""
-    args: bytes = b""
+    next_request: Request = ("", b"")
 
 
 class Promises(TakesByKind):
@@ -59,17 +61,14 @@ class Promises(TakesByKind):
     """
 
     def __init__(self, group: RaftGroup, record: Record) -> None:
-        self._group = group
         self._cluster = group.cluster
         self._record = record
-        self.ballot: tuple[str, bytes] | None = None
+        self.ballot: Request | None = None
         self._votes: deque[Vote] = deque(maxlen=TRIED)
         self._granted: dict[tuple[int, int], GrantedVote] = {}  # by voter and term
         self._successes: deque[Success] = deque(maxlen=TRIED)
         self._newest: dict[int, Success] = {}  # of each follower
-        self._asked: dict[
-            int, tuple[Disk, str, bytes]
-        ] = {}  # by call: the voter's disk then, and the request
+        self._asked: dict[int, tuple[Disk, Request]] = {}  # by call: the voter's disk then, and the request
         super().__init__({RpcDelivered: self._on_delivered, RpcReplied: self._on_replied})
 
     def _on_delivered(self, event: RpcDelivered) -> None:
@@ -81,7 +80,7 @@ class Promises(TakesByKind):
         elif call.ballot is not None:
             handled = self._cluster.network.handled(event.call)
             self.ballot = self.ballot or handled
-            self._asked[event.call] = self._cluster.saved(event.target), *handled
+            self._asked[event.call] = self._cluster.saved(event.target), handled
 
     def _on_replied(self, event: RpcReplied) -> None:
         call = self._record.calls.get(event.call)
@@ -91,7 +90,7 @@ class Promises(TakesByKind):
         if not call.is_accepted:
             return
         if call.ballot is not None and asked is not None:
-            self._on_vote(event, call, call.ballot.term, asked)
+            self._on_vote(event, call, call.ballot.term, *asked)
         elif call.append is not None and call.reply_term == call.append.term:
             self._on_success(event, call, call.append)
 
@@ -99,7 +98,7 @@ class Promises(TakesByKind):
         success = self._newest.get(event.target)
         if success is not None and (append.term, append.prev_index) == (success.term, success.index):
             success.next_call = call
-            success.method, success.args = self._cluster.network.handled(event.call)
+            success.next_request = self._cluster.network.handled(event.call)
 
     def _on_success(self, event: RpcReplied, call: Call, append: AppendRequest) -> None:
         follower = event.target
@@ -112,30 +111,34 @@ class Promises(TakesByKind):
                 follower, event.source, append.term, append.last_index, event.at_ns, disk, call
             )
 
-    def _on_vote(self, event: RpcReplied, call: Call, term: int, asked: tuple[Disk, str, bytes]) -> None:
+    def _on_vote(self, event: RpcReplied, call: Call, term: int, disk: Disk, request: Request) -> None:
         voter, candidate = event.target, event.source
-        self._keep_granted(event, call, term, asked)
+        vote = GrantedVote(
+            voter=voter,
+            candidate=candidate,
+            call=call,
+            term=term,
+            at_ns=event.at_ns,
+            disk=disk,
+            request=request,
+        )
+        self._keep_granted(vote)
         before = self._record.reigns.get(term - 1)
         if before is not None and before.leader not in (voter, candidate):
             disks = {server: self._cluster.saved(server) for server in (voter, before.leader)}
-            self._votes.append(Vote(voter, candidate, term, event.at_ns, before.leader, disks, *asked, call))
+            self._votes.append(Vote(**msgspec.structs.asdict(vote), rival=before.leader, disks=disks))
 
-    def _keep_granted(self, event: RpcReplied, call: Call, term: int, asked: tuple[Disk, str, bytes]) -> None:
+    def _keep_granted(self, vote: GrantedVote) -> None:
         """Keep each voter's latest vote, which can still become doubtful, and the first ones that are."""
-        voter = event.target
         doubtful = list(islice(self._record.doubtful_votes, TRIED))
         for key in list(self._granted):
-            if key[0] == voter and key not in doubtful:
+            if key[0] == vote.voter and key not in doubtful:
                 del self._granted[key]
-        disk, method, args = asked
-        vote = GrantedVote(call=call, term=term, at_ns=event.at_ns, disk=disk, method=method, args=args)
-        self._granted.setdefault((voter, term), vote)
+        self._granted.setdefault((vote.voter, vote.term), vote)
 
-    def find_broken(self, request: RunRequest, test: Test) -> Failure | None:
+    def find_broken(self, run: "SimulatedRun") -> Failure | None:
         """Return the failure of a server that has voted twice or, in a test with restarts, forgets a promise."""
-
-        def new_side_run() -> RestartedCopy:
-            return RestartedCopy(request, test, self._group, self._record.reader)
+        new_side_run = partial(RestartedCopy, run)
 
         # Where members change, the copy may be no voter in its own configuration, and need not vote for itself.
         if self._record.configurations is None:
@@ -171,21 +174,16 @@ class Promises(TakesByKind):
 
 def _accepts(success: Success, disk: Disk, side_run: RestartedCopy) -> bool | None:
     """Whether the follower takes the leader's next message, from this disk; None when it does not say."""
-    answers: list[bool | None] = []
 
-    def on_replied(event: Event) -> None:
-        assert isinstance(event, RpcReplied)
-        assert success.next_call is not None
-        answers.append(side_run.reader.read_side_reply(success.next_call, event.reply))
-        side_run.is_over = True
-
-    def begin() -> None:
+    def main() -> None:
         side_run.start(success.follower, disk)
-        side_run.cluster.network.hand_in(success.leader, success.follower, success.method, success.args)
+        side_run.ask(success.leader, success.follower, success.next_request)
 
-    side_run.trace.subscribe(on_replied, RpcReplied)
-    side_run.run(begin)
-    return answers[0] if answers else None
+    side_run.run(main)
+    if not side_run.replies:
+        return None
+    assert success.next_call is not None
+    return side_run.reader.read_side_reply(success.next_call, side_run.replies[0])
 
 
 def _entries_not_saved(success: Success) -> Failure:

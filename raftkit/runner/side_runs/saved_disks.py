@@ -2,7 +2,7 @@
 
 from bisect import bisect_right
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from contextlib import closing
 from functools import partial
 from typing import Any
@@ -14,7 +14,7 @@ from raftkit.oracles import Record
 from raftkit.runner.instruments.instrument import Instrument
 from raftkit.runner.side_runs.restarted_copy import Disk, RestartedCopy
 from raftkit.runner.simulated_run import SimulatedRun
-from raftkit.trace import Event, Persisted, RpcReplied, RpcSent, ServerCreated
+from raftkit.trace import Event, Persisted, ServerCreated
 from raftkit.trace.copies import Numbers
 
 MOST_BYTES = 64 << 20
@@ -47,58 +47,25 @@ class SavedDisks(Instrument):
         disks = self._disks[server]
         count = bisect_right(disks, line, key=lambda each: each[0])
         disk = disks[count - 1][1] if count else None
-        return [] if disk is None else _replies(self._run, server, disk, requests)
+        return [] if disk is None else ask_for_votes(self._run, server, disk, requests)
 
 
-class LastDisks:
-    """The disks at the end of a run. Most oracles end the run before its server saves again.
-
-    Args:
-        kept: The earlier disks that an oracle has asked for, by the server and the line of the trace.
-    """
-
-    def __init__(self, run: SimulatedRun, kept: Mapping[tuple[int, int], Disk]) -> None:
-        self._run = run
-        self._kept = kept
-
-    def ask(self, server: int, line: int, method: str, requests: Sequence[Numbers]) -> list[Any]:
-        """Return the replies of a copy that starts from a server's disk."""
-        disk = self._kept.get((server, line)) or self._run.cluster.saved(server)
-        return _replies(self._run, server, disk, requests)
-
-
-def _replies(run: SimulatedRun, server: int, disk: Disk, requests: Sequence[Numbers]) -> list[Any]:
+def ask_for_votes(run: SimulatedRun, server: int, disk: Disk, requests: Sequence[Numbers]) -> list[Any]:
+    """Return the replies of a copy that starts from a disk, up to the first request that it does not answer."""
     ballot = run.promises.ballot
     if ballot is None or run.edition.is_app:  # an app's request is bytes on a connection
         return []
-    copy = RestartedCopy(run.request, run.test, run.group, run.oracle_runner.record.reader)
+    copy = RestartedCopy(run)
     sender = next(other for other in range(run.test.servers) if other != server)
-    replies: list[Any] = []
 
-    def on_replied(event: Event) -> None:
-        assert isinstance(event, RpcReplied)
-        replies.append(event.reply)
-
-    def has_answered(count: int) -> bool:
-        return len(replies) == count
-
-    def begin() -> None:
+    def main() -> None:
         copy.start(server, disk)
-        network = copy.cluster.network
-        for count, numbers in enumerate(requests, 1):
-            own_numbers = network.names.own_vote_numbers(numbers)
-            if own_numbers is None:
+        for numbers in requests:
+            own_numbers = copy.cluster.network.names.own_vote_numbers(numbers)
+            if own_numbers is None or not copy.ask(sender, server, ballot, own_numbers, QUICK_LOOK_NS):
                 break
-            network.hand_in(sender, server, *ballot, own_numbers)
-            copy.wait(partial(has_answered, count), look_ns=QUICK_LOOK_NS)
-            if not has_answered(count):
-                break
-        copy.is_over = True
 
-    copy.trace.subscribe(on_replied, RpcReplied)
-    own_requests: list[Event] = []
-    copy.trace.subscribe(own_requests.append, RpcSent)
     with closing(copy.trace):
-        copy.run(begin)
+        copy.run(main)
     # A copy that stands for election at once has a new term and a vote, whatever its disk had.
-    return [] if own_requests else replies
+    return [] if copy.sent else copy.replies

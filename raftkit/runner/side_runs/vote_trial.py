@@ -11,6 +11,7 @@ import msgspec
 
 from raftkit.model import MS, Failure, seconds
 from raftkit.model.evidence import Evidence, SecondVote
+from raftkit.runner.side_runs.candidate_trial import GrantedVote
 from raftkit.runner.side_runs.restarted_copy import Disk, RestartedCopy
 from raftkit.trace import Event, RpcReplied, RpcSent
 from raftkit.trace.calls import Call, read_request
@@ -19,27 +20,16 @@ HEAD_START_MS = (250, 100)
 """How much earlier the old leader starts, so as to stand first: what suits usual election timeouts, and short ones."""
 
 
-class Vote(msgspec.Struct, frozen=True):
-    """A vote that was given in a run.
+class Vote(GrantedVote, frozen=True, kw_only=True):
+    """A vote for which another server could have asked, too.
 
     Attributes:
         rival: The leader of the previous term, which was not elected now.
         disks: What the voter and the rival had saved when the vote left.
-        disk_before: What the voter had saved when it was asked.
-        method: That of the candidate's request, and what it was called with.
-        call: That request as the trace shows it.
     """
 
-    voter: int
-    candidate: int
-    term: int
-    at_ns: int
     rival: int
     disks: dict[int, Disk]
-    disk_before: Disk
-    method: str
-    args: bytes
-    call: Call
 
 
 def find_forgotten_vote(vote: Vote, new_side_run: Callable[[], RestartedCopy]) -> Failure | None:
@@ -98,10 +88,10 @@ def _election(
 
     def ask_for_the_candidate() -> None:
         count = len(answers)
-        cluster.network.hand_in(vote.candidate, vote.voter, vote.method, vote.args)
+        cluster.network.hand_in(vote.candidate, vote.voter, *vote.request)
         side_run.wait(lambda: len(answers) > count)
 
-    def begin() -> None:
+    def main() -> None:
         side_run.start(vote.rival, vote.disks[vote.rival])
         cluster.sleep(head_start_ms * MS)
         side_run.start(vote.voter, disk)
@@ -115,11 +105,10 @@ def _election(
                 cluster.connect(vote.voter)
             ask_for_the_candidate()
             result.is_kept = not answers[-1] if len(answers) > votes_first else None
-        side_run.is_over = True
 
     side_run.trace.subscribe(on_sent, RpcSent)
     side_run.trace.subscribe(on_replied, RpcReplied)
-    side_run.run(begin)
+    side_run.run(main)
     return result
 
 
@@ -127,10 +116,10 @@ def _forgotten_vote(
     vote: Vote, head_start_ms: int, restarted: _Election, new_side_run: Callable[[], RestartedCopy]
 ) -> Failure:
     """Why a voter votes again: it always does, does not save its vote, or does not read it back."""
-    running = _election(vote, head_start_ms, new_side_run(), vote.disk_before, votes_first=True)
+    running = _election(vote, head_start_ms, new_side_run(), vote.disk, votes_first=True)
     if running.is_granted:
         return _votes_twice(vote, is_about_zero=vote.candidate == 0 and bool(running.is_kept))
-    other = _election(vote, head_start_ms, new_side_run(), vote.disk_before)
+    other = _election(vote, head_start_ms, new_side_run(), vote.disk)
     saved = vote.disks[vote.voter]
     # What it saves depends on whom it votes for, and a copy with the same vote saves the same: no save was left out.
     if other.is_granted and other.disk != saved and running.disk == saved:
