@@ -8,6 +8,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Self
 
 from raftkit.course.go.course_files import DAEMONS
@@ -147,6 +148,10 @@ class GoTestProgram:
             settings["RAFTKIT_LAST_PAUSE"] = " ".join(map(str, self.harsh.last_pause or ()))
         settings["RAFTKIT_DEADLINE"] = str(self.deadline_ns or 0)
         return settings
+
+    def scratch_folder(self) -> TemporaryDirectory[str]:
+        """Return a folder for one run, beside the program. ``history_pages.py`` knows its name."""
+        return TemporaryDirectory(prefix="run-", dir=self.path.parent, ignore_cleanup_errors=True)
 
     def run_test(
         self, test: str, seed: int, folder: Path, should_stop: Callable[[], bool] = never_cancel

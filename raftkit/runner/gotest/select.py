@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from dataclasses import replace
 from difflib import get_close_matches
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from raftkit.course.go.reader import WITHOUT_GO
 from raftkit.course.go.text import package_code
@@ -40,7 +39,7 @@ def list_tests(program: GoTestProgram) -> list[str]:
         ContractError: It does not come to the point of telling.
         MachineFault: The machine has stopped it.
     """
-    with TemporaryDirectory(dir=program.path.parent, ignore_cleanup_errors=True) as folder:
+    with program.scratch_folder() as folder:
         told = replace(program, limits=LISTING).run([_ALL], "list", Path(folder))
         text = readable_output(told.output, LISTED_BYTES)
     if killed(told.code) and not told.strike:

@@ -5,7 +5,6 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from raftkit.model import Failure
 from raftkit.model.harshness import Harshness
@@ -83,10 +82,8 @@ class GoTestRunner:
         with ExitStack() as folders:
 
             def run_program(program: GoTestProgram) -> GoTestRun:
-                folder = TemporaryDirectory(
-                    prefix="run-", dir=program.path.parent, ignore_cleanup_errors=True
-                )
-                return self._run(program, test, seed, Path(folders.enter_context(folder)))
+                folder = folders.enter_context(program.scratch_folder())
+                return self._run(program, test, seed, Path(folder))
 
             yield run_program
 

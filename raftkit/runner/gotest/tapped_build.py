@@ -1,9 +1,9 @@
 """Builds the twin of a test program whose runs the oracles can read. Checks and explanations share it."""
 
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from tempfile import mkdtemp
-from typing import NamedTuple
 
 from raftkit.contract import Location, has_make
 from raftkit.course.editions import shared_name
@@ -13,22 +13,18 @@ from raftkit.report.screen.terminal import say
 from raftkit.runner.gotest.build import BuiltProgram, Package, build_tests
 from raftkit.runner.gotest.check_names import all_checks
 from raftkit.runner.gotest.labs import WITHOUT_RAFT, raft_beside
+from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.support.text import sanitize_line, shorten
 from raftkit.worlds.go import Replacements, Survey, put_taps, recorder_flags
 from raftkit.worlds.messages import SourceLoaded
 
-
-class TappedBuild(NamedTuple):
-    """The twin and the files that it can record, or else why there is none and which checks that costs."""
-
-    program: BuiltProgram | None = None
-    sources: tuple[SourceLoaded, ...] = ()
-    why_not: str = ""
-    skipped_checks: frozenset[str] = frozenset()
+NOT_COMPILED = "the lab does not compile with the code that raftkit adds to record messages"
 
 
-def build_tapped(package: Package, mode: RunMode, program: Path) -> TappedBuild:
-    """Put it beside the program, where its tests find their data.
+def with_tapped_twin(program: GoTestProgram, package: Package, mode: RunMode) -> GoTestProgram:
+    """Return a program with its twin, or else with why there is none and which checks that costs.
+
+    The twin lies beside the program, where its tests find their data.
 
     Raises:
         ContractError: It cannot be built, and the mode asks that every run is checked.
@@ -39,29 +35,33 @@ def build_tapped(package: Package, mode: RunMode, program: Path) -> TappedBuild:
         if mode.checks_rules:
             say([(f"warning: no rules are checked, because {why}", "yellow")])
         if raft is None or shared_name(package.folder.name) in WITHOUT_RAFT:
-            return TappedBuild(why_not=why)  # without a Raft, there is nothing to skip
-        return TappedBuild(why_not=why, skipped_checks=all_checks())
+            return replace(program, why_untapped=why)  # without a Raft, there is nothing to skip
+        return replace(program, why_untapped=why, skipped_checks=all_checks())
     if mode.clock is Clock.REAL:
         raise ContractError(
             "this tester runs only in real time, where raftkit cannot check rules",
             advice="leave out --oracles all",
         )
 
-    build = partial(build_with_taps, package, mode, raft, program.parent)
+    build = partial(build_with_taps, package, mode, raft, program.path.parent)
     try:
         try:
             built, sources = build(Layer.RAFT)
         except ContractError:  # its messages can still be checked
             built, sources = build(None)
-        moved = built.path.replace(program.with_name("tapped"))
-        return TappedBuild(BuiltProgram(moved, built.files), sources)
+        moved = built.path.replace(program.path.with_name("tapped"))
+        return replace(program, tapped=BuiltProgram(moved, built.files), sources=sources)
     except ContractError as error:
-        why = "the lab does not compile with the code that raftkit adds to record messages"
-        said = sanitize_line(shorten(" ".join(error.found.split()), 200))
+        said = sanitize_line(compiler_quote(error))
         if mode.checks_rules:
-            raise ContractError(why, found=said, advice="leave out --oracles all") from None
-        say([(f"warning: Raft's rules are not checked, because {why}: {said}", "yellow")])
-        return TappedBuild(why_not=why, skipped_checks=all_checks())
+            raise ContractError(NOT_COMPILED, found=said, advice="leave out --oracles all") from None
+        say([(f"warning: Raft's rules are not checked, because {NOT_COMPILED}: {said}", "yellow")])
+        return replace(program, why_untapped=NOT_COMPILED, skipped_checks=all_checks())
+
+
+def compiler_quote(error: ContractError) -> str:
+    """Return the beginning of what the compiler has said, in one line."""
+    return shorten(" ".join(error.found.split()), 200)
 
 
 def build_with_taps(

@@ -42,10 +42,9 @@ def _accept_fixed_first_leader(run: SimulatedRun) -> None:
     if facts.unelected_leader is None:
         return
     # A debugger would stop in the copies, and a checked run has passed already.
-    if not isinstance(run.request.purpose, ForDebugger | ForCheck):
-        if not is_fixed_leader(*facts.unelected_leader, run.test.servers, RestartedCopy(run)):
-            return
-    facts.missing.clear()
+    skips_copies = isinstance(run.request.purpose, ForDebugger | ForCheck)
+    if skips_copies or is_fixed_leader(*facts.unelected_leader, run.test.servers, RestartedCopy(run)):
+        facts.missing.clear()
 
 
 def _is_judged_as_by_course(run: SimulatedRun) -> bool:

@@ -16,7 +16,6 @@ from raftkit.runs.batch.record.journal import Entry, earlier_runs
 from raftkit.runs.batch.record.result_writer import record_cause
 from raftkit.runs.batch.workers.pool import LocalPool
 from raftkit.runs.batch.workers.worker_processes import WorkerProcesses
-from raftkit.runs.gotest.explainer import Explainer
 from raftkit.runs.gotest.lab_worker import LabWorker, LabWorkerClient
 from raftkit.support.processes.fork import wait_for_threads
 
@@ -24,7 +23,7 @@ Run = TypeVar("Run")
 
 
 def explain_failures(
-    explainer: Explainer,
+    explainer: LabWorker,
     processes: WorkerProcesses[LabWorker],
     folder: Path,
     jobs: int,
@@ -38,7 +37,7 @@ def explain_failures(
     Args:
         each: Whether to go on with the tests that have failed like one whose line is known.
     """
-    package, spec = explainer.package, explainer.spec
+    package, spec = explainer.runs.tests.package, explainer.spec
     lowest = _lowest_seeds(earlier_runs(folder, spec))
     # After --resume, an earlier session may have found a line.
     known = {entry.broke.key for entry in lowest if entry.broke and entry.has_line and not each}

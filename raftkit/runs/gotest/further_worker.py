@@ -4,7 +4,6 @@ import time
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
-from typing import NamedTuple
 
 import msgspec
 
@@ -100,27 +99,20 @@ class FurtherRunWorker:
                 blind_spot=program.why_untapped,
                 skipped_checks=tuple(sorted(program.skipped_checks)),
             )
-        made = self._make_and_measure(task, check, mode, ForRuleCheck(check.reads_fields))
-        other_seed = None if check.seed == task.seed else check.seed
-        record = msgspec.structs.replace(record_of_check(made.run, mode), seed=other_seed)
-        return made.completed(record, check.turn)
+        return self._make_and_measure(task, check, mode, ForRuleCheck(check.reads_fields))
 
     def _harsh_run(self, task: BatchTask, harsh_run: HarshRun) -> CheckedRun:
         """Make a run that only the tester judges. ``--harsh`` or ``--condition`` repeats it."""
         mode = replace(task.mode.under(harsh_run.condition), checks_rules=False)
-        made = self._make_and_measure(task, harsh_run, mode, ForVariation())
-        record = CheckedRun(
-            seed=harsh_run.seed, has_pauses=True, condition=mode.named_condition, has_oracles=False
-        )
-        return made.completed(record, harsh_run.turn)
+        return self._make_and_measure(task, harsh_run, mode, ForVariation())
 
     def _make_and_measure(
         self, task: BatchTask, further_run: TappedCheck | HarshRun, mode: RunMode, purpose: GoTestPurpose
-    ) -> "_MadeRun":
-        """Return the deciding run, with all that it has cost."""
-        began = time.monotonic()
+    ) -> CheckedRun:
+        """Return the record of the deciding run, with its finding and all that it has cost."""
+        began, seed = time.monotonic(), further_run.seed
         processes: list[GoTestRun] = []
-        with self.tests.runs_of(task, further_run.seed, mode, purpose) as runs:
+        with self.tests.runs_of(task, seed, mode, purpose) as runs:
 
             def run_and_count(program: GoTestProgram) -> GoTestRun:
                 processes.append(runs.run_program(program))
@@ -129,7 +121,18 @@ class FurtherRunWorker:
             counted_runs = replace(runs, run_program=run_and_count)
             run = self._decide_with_patience(counted_runs, further_run.patience)
         work = sum(map(work_of_process, processes)) + work_of_check(run)
-        return _MadeRun(run, work, round(time.monotonic() - began, 6))
+        if isinstance(further_run, HarshRun):
+            record = CheckedRun(seed=seed, has_pauses=True, condition=mode.named_condition, has_oracles=False)
+        else:
+            other_seed = None if seed == task.seed else seed
+            record = msgspec.structs.replace(record_of_check(run, mode), seed=other_seed)
+        return msgspec.structs.replace(
+            record,
+            broke=finding_beside_steps(run),
+            turn=further_run.turn,
+            work=work if further_run.turn else 0,  # only a turn has to pay for its work
+            wall_seconds=round(time.monotonic() - began, 6),
+        )
 
     def _decide_with_patience(self, uncut_runs: SeedRuns, patience: Patience | None) -> GoTestRun:
         """Return the deciding run, but stop it early if it seems to be stuck."""
@@ -178,22 +181,6 @@ def _has_evidence(run: GoTestRun) -> bool:
 def _without_findings(run: GoTestRun) -> GoTestRun:
     check = run.check and replace(run.check, broken_rule=None, wrong_steps=())
     return replace(run, ending=None, check=check)
-
-
-class _MadeRun(NamedTuple):
-    run: GoTestRun
-    work: int
-    wall_seconds: float
-
-    def completed(self, record: CheckedRun, turn: str) -> CheckedRun:
-        """Add the finding and the cost to the record of this run. Only a turn has to pay for its work."""
-        return msgspec.structs.replace(
-            record,
-            broke=finding_beside_steps(self.run),
-            turn=turn,
-            work=self.work if turn else 0,
-            wall_seconds=self.wall_seconds,
-        )
 
 
 def finding_beside_steps(run: GoTestRun) -> FailureSignature | None:

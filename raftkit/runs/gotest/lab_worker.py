@@ -3,19 +3,24 @@
 import gc
 import itertools
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
-from typing import Self, TypeVar
+from typing import TYPE_CHECKING, Self, TypeVar
 
 from raftkit.model import Result, RunMode
 from raftkit.runner.gotest.traceable import tracing_seconds
+from raftkit.runner.repeating.one_version import SourceChanged, with_one_version
+from raftkit.runs.batch.plan.spec import BatchSpec
 from raftkit.runs.batch.record.journal import Entry
 from raftkit.runs.batch.tally.slowest_agreement import ExplainedMiss
 from raftkit.runs.batch.workers.task import BatchTask, TaskOutcome
 from raftkit.runs.batch.workers.worker_processes import ShouldStop, WorkerProcesses
-from raftkit.runs.gotest.explainer import Explainer
 from raftkit.runs.gotest.further_worker import FurtherRunWorker
+
+if TYPE_CHECKING:
+    from raftkit.runner.gotest.tracing.tracer import Tracer
 
 T = TypeVar("T")
 
@@ -31,7 +36,9 @@ class LabWorker:
     """Does the work, in the process that has it."""
 
     runs: FurtherRunWorker
-    explainer: Explainer
+    spec: BatchSpec
+    # The workers of all threads share this, because a second tracer would build its program again.
+    _tracers: "dict[RunMode, Tracer]" = field(default_factory=dict)
 
     def stopped_by(self, should_stop: ShouldStop) -> Self:
         """Return one like it for another thread or process."""
@@ -45,12 +52,48 @@ class LabWorker:
         return self.runs.make(task)
 
     def explain(self, result: Result, folder: Path, mode: RunMode) -> Result:
-        """Return a failed result with its cause."""
-        return self.explainer.explain(result, folder, mode, self.runs.tests.should_stop)
+        """Return a failed result with its cause, or with a warning that says why it has none."""
+        from raftkit.runner.gotest.tracing.tracer import remove_trace  # slow to import
+
+        assert result.failure is not None
+        result = replace(result, failure=replace(result.failure, is_watch_deferred=False))
+        should_stop = self.runs.tests.should_stop
+
+        def discard() -> None:
+            self._tracers.clear()
+            remove_trace(folder)
+
+        try:
+            return with_one_version(
+                lambda: self._tracer().explain(result, folder, should_stop, mode=mode), discard
+            )
+        except SourceChanged as change:
+            return replace(
+                result, warnings=(*result.warnings, f"{result.id} has no trace and no cause: {change}")
+            )
 
     def explain_near_miss(self, entry: Entry) -> ExplainedMiss | None:
-        """Return where the time went in a run with a slow agreement."""
-        return self.explainer.explain_near_miss(self.runs.tests, entry)
+        """Return where the time went in a run with a slow agreement, if that can be shown."""
+        from raftkit.runs.gotest.near_miss import explain_near_miss  # slow to import
+
+        with suppress(SourceChanged):
+            return with_one_version(
+                lambda: explain_near_miss(self.runs.tests, self._tracer(), self.spec, entry),
+                self._tracers.clear,
+            )
+        return None
+
+    def prepare(self) -> None:
+        """Import and build what explanations need, so that copies of this process need not each do it."""
+        with suppress(SourceChanged):
+            with_one_version(lambda: self._tracer().prepare(), self._tracers.clear)
+
+    def _tracer(self) -> "Tracer":
+        """Return the one tracer. After a change to the lab it is dropped, as it may have built another version."""
+        from raftkit.runner.gotest.tracing.tracer import Tracer  # slow to import
+
+        tests, mode = self.runs.tests, self.spec.mode
+        return self._tracers.setdefault(mode, Tracer(tests.package, tests.program, mode))
 
     def close(self) -> None:
         """End what its runs have left."""

@@ -6,7 +6,6 @@ same run, and nothing of the repeat is kept but its cause: the test has passed, 
 
 from dataclasses import replace
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from raftkit.runner.gotest.tracing.tracer import Tracer
 from raftkit.runs.batch.plan.spec import BatchSpec
@@ -26,9 +25,7 @@ def explain_near_miss(
     assert entry.slow_agreement is not None
     deadline_ns = round(SHORTER * entry.slow_agreement.took_ns)
     impatient = replace(worker, program=replace(worker.program, deadline_ns=deadline_ns), defers_causes=False)
-    with TemporaryDirectory(
-        prefix="near-", dir=worker.program.path.parent, ignore_cleanup_errors=True
-    ) as scratch:
+    with worker.program.scratch_folder() as scratch:
         folder = Path(scratch, "run")
         task = BatchTask(
             implementation=spec.versions[0].spec,

@@ -74,7 +74,7 @@ def test_a_broken_rule_is_an_objection_at_its_line():
 
 def test_entries_that_cannot_be_read_cause_no_objection():
     judge = judged(*committed({"A": 1, "B": 7}, True))
-    assert (judge.wrong_message, bool(judge.not_judged)) == (None, True)
+    assert (judge.wrong_message, bool(judge.oracles.not_judged)) == (None, True)
 
 
 def test_entries_that_cannot_be_read_do_not_excuse_a_second_vote():
@@ -88,7 +88,7 @@ def test_a_second_vote_may_go_to_a_leader_whose_requests_cannot_be_read():
     news = call(3, 0, 1, "Tell", {"Epoch": 1}, {"Epoch": 1})
     judge = judged(*vote(1, 1, 2)[:1], *vote(2, 0, 2), *news, *vote(4, 0, 1))
     assert judge.wrong_message is None
-    assert ("one_vote",) in [skipped.oracles for skipped in judge.not_judged]
+    assert ("one_vote",) in [skipped.oracles for skipped in judge.oracles.not_judged]
 
 
 FIRST = Applied(0, 0, 1, 1, "a")

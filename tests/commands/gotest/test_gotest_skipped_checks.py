@@ -8,9 +8,11 @@ import pytest
 from test_tapped_trace import election, tapped
 
 from raftkit.errors import ContractError
-from raftkit.model import Failure, RunMode, Verdict
+from raftkit.model import Clock, Failure, Limits, RunMode, Verdict
 from raftkit.runner.gotest import tapped_build
+from raftkit.runner.gotest.build import BuiltProgram
 from raftkit.runner.gotest.check_names import all_checks, message_checks
+from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.tracing import taps
 from raftkit.runner.gotest.tracing.rule_check import check_rules
 from raftkit.runner.gotest.tracing.tap_reader import NoTrace
@@ -52,8 +54,9 @@ def test_a_lab_that_cannot_be_tapped_skips_every_check_if_it_has_a_raft(monkeypa
     raft = Mock(path=impls_dir() / "go/2022/src/raft/raft.go")
     monkeypatch.setattr(tapped_build, "raft_beside", lambda package: raft)
     monkeypatch.setattr(tapped_build, "build_with_taps", Mock(side_effect=ContractError("does not compile")))
-    build = tapped_build.build_tapped(Mock(folder=Path(package)), RunMode(), Path("tests"))
-    assert (build.program, build.skipped_checks) == (None, expected)
+    plain = GoTestProgram(BuiltProgram(Path("tests")), Clock.VIRTUAL, Limits())
+    program = tapped_build.with_tapped_twin(plain, Mock(folder=Path(package)), RunMode())
+    assert (program.tapped, program.skipped_checks) == (None, expected)
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ class Cycle:
 
 def test_a_long_hunt_frees_its_garbage_although_the_first_collection_is_put_off():
     garbage = weakref.WeakSet()
-    worker = LabWorker(runs=SimpleNamespace(make=lambda task: garbage.add(Cycle())), explainer=None)
+    worker = LabWorker(runs=SimpleNamespace(make=lambda task: garbage.add(Cycle())), spec=None)
     gc.disable()
     try:
         for _ in range(3 * TASKS_BETWEEN_COLLECTIONS):

@@ -14,9 +14,10 @@ from raftkit.runner.gotest.notes import SHARED_FILE, TAPS_AT
 from raftkit.runner.gotest.process import ProcessResult
 from raftkit.runner.gotest.tracing import taps
 from raftkit.runner.gotest.tracing.causes import explained_in_raft
+from raftkit.runner.gotest.tracing.events import Setting
 from raftkit.runner.gotest.tracing.rule_check import check_rules
 from raftkit.runner.gotest.tracing.tap_reader import TapReader
-from raftkit.runner.gotest.tracing.tapped_run import Setting, TappedRun
+from raftkit.runner.gotest.tracing.tapped_run import TappedRun
 from raftkit.trace import AppliedAfterKill, RpcAnswered, RpcFailed, RpcSent, SnapshotApplied, read_trace
 
 
@@ -27,6 +28,7 @@ def making(number):
 def tapped(*run, is_loose=False, has_service=False, rerun=lambda **_: []):
     setting = Setting(
         result=Result(id="T", part="", title="", verdict=Verdict.PASSED, seed=1),
+        raft=None,
         has_service=has_service,
         is_loose=is_loose,
         names=NameTranslator,
@@ -190,7 +192,7 @@ def explained(run, summary, folder):
     result = Result(
         id="T", part="", title="", verdict=Verdict.FAILED, seed=1, failure=failure, trace_file=str(file)
     )
-    return explained_in_raft(result, written, list(read_trace(file)), lambda line: None, []).failure
+    return explained_in_raft(result, written, list(read_trace(file)), []).failure
 
 
 def test_no_cause_is_named_where_the_trace_is_blind(tmp_path):

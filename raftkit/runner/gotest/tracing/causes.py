@@ -1,6 +1,6 @@
 """Puts a cause under the tester's complaint. The explainer gets the failure that ``raftkit test`` would report."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import lru_cache, partial
 
@@ -25,7 +25,6 @@ from raftkit.explain.instrumented.recorded_changes import changes_of
 from raftkit.explain.instrumented.states import write_states
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.explain.standstill import who_stood_still
-from raftkit.field_rules.recording.records import Recording
 from raftkit.model import (
     SHOWN_UP_TO,
     WRONG_STEP,
@@ -47,6 +46,7 @@ from raftkit.runner.gotest.traceable import AFTER_RULE_NS
 from raftkit.runner.gotest.tracing.broken_rules import bears_on_complaint
 from raftkit.runner.gotest.tracing.judging import Objection
 from raftkit.runner.gotest.tracing.killed_applies import find_killed_apply, with_killed_apply
+from raftkit.runner.gotest.tracing.recordings import recording_of
 from raftkit.runner.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.trace import Event, SnapshotApplied, Started, TestEnded
 from raftkit.trace.run_history import RunHistory
@@ -59,7 +59,6 @@ def explained_in_raft(
     result: Result,
     written: WrittenTrace,
     events: Sequence[Event],
-    recording_until: Callable[[int], Recording | None],
     package: list[GoFile],
     index: int | None = None,
 ) -> Result:
@@ -69,7 +68,8 @@ def explained_in_raft(
     """
     failure, tries = result.failure, []
     assert failure is not None
-    recording_until = lru_cache(maxsize=1)(recording_until)  # most checks are at the end, as the changes are
+    # Most checks are at the end, as the changes are.
+    recording_until = lru_cache(maxsize=1)(partial(recording_of, written))
     at_index = None if index is None else written.wrong_indexes.get(index, written.objection)
     if index is None and not written.wrong_apply and (apply := find_killed_apply(failure, events)):
         recording = recording_until(len(events) - 1)
@@ -77,7 +77,7 @@ def explained_in_raft(
         return replace(result, failure=with_killed_apply(failure, apply, events, recording))
     checks = [at_index] if at_index else _checks(failure, written, events)
     if written.is_blind_at(checks[0].line):
-        return _without_cause(result, written, events, recording_until(len(events) - 1))
+        return _without_cause(result, written, events)
     for check in (each for each in checks if not written.is_blind_at(each.line)):
         own = replace(check.failure, where=failure.where and replace(failure.where, at_ns=check.at_ns))
         if at_index:  # some rules do not hold below a service
@@ -153,19 +153,13 @@ def explained_in_raft(
         servers=found.servers,
         term=found.term,
         index=found.index,
-        learned=written.names.learned_meanings if written.objection else (),
+        learned=written.writer.names.learned_meanings if written.objection else (),
     )
     return replace(result, failure=failure)
 
 
 def explained_rule(
-    result: Result,
-    written: WrittenTrace,
-    events: Sequence[Event],
-    recording_until: Callable[[int], Recording | None],
-    package: list[GoFile],
-    *,
-    has_service: bool,
+    result: Result, written: WrittenTrace, events: Sequence[Event], package: list[GoFile]
 ) -> Result:
     """Return a result with the cause of the broken rule that has failed it, and write the servers' states."""
     failure, objection = result.failure, written.objection
@@ -176,21 +170,19 @@ def explained_rule(
     failure = replace(
         failure,
         blame=Blame(Layer.RAFT, Basis.RULE, "a rule of Raft is broken", is_final=True)
-        if has_service
+        if written.setting.has_service
         else None,
-        learned=written.names.learned_meanings,
+        learned=written.writer.names.learned_meanings,
     )
     if written.is_blind_at(objection.line):
-        return _without_cause(
-            replace(result, failure=failure), written, events, recording_until(len(events) - 1)
-        )
+        return _without_cause(replace(result, failure=failure), written, events)
     seen = [*events[: objection.line], TestEnded(events[objection.line - 1].at_ns, "failed", result.reason)]
-    recording = recording_until(objection.line)
+    recording = recording_of(written, objection.line)
     explained, states = explain(
         replace(result, failure=failure), seen, recording, go_package=package, copies=written.copies(events)
     )
     if events[-1].at_ns > seen[-1].at_ns + AFTER_RULE_NS:  # else a second reading would add next to nothing
-        recording = recording_until(len(events) - 1)
+        recording = recording_of(written, len(events) - 1)
     if recording and events[-1].at_ns + AFTER_RULE_NS < result.lab_ns:  # the test itself went on
         recording = structs.replace(recording, is_complete=False)
     write_states(result.trace_file, states, changes_of(recording, events))
@@ -215,14 +207,12 @@ def before_limit(result: Result, stop_ns: int) -> Result | None:
     return replace(result, failure=replace(failure, watch_note=note))
 
 
-def _without_cause(
-    result: Result, written: WrittenTrace, events: Sequence[Event], recording: Recording | None
-) -> Result:
+def _without_cause(result: Result, written: WrittenTrace, events: Sequence[Event]) -> Result:
     """Return a failure that came after the trace went blind. A rule that was broken before that is only mentioned."""
     failure, objection = result.failure, written.objection
     assert failure is not None
     assert written.blindness is not None
-    write_states(result.trace_file, [], changes_of(recording, events))
+    write_states(result.trace_file, [], changes_of(recording_of(written, len(events) - 1), events))
     line, reason = written.blindness
     note = f"raftkit did not look for a cause, because {reason} (t={seconds(events[line - 1].at_ns)})"
     rule = rule_of(failure.kind)
@@ -307,7 +297,7 @@ def _at_last_snapshot(
 ) -> Objection | None:
     """Return a check of the snapshot that the tester complains of. It may complain only at its next agreement."""
     named = server_meant(failure)
-    offer = next((each for each in reversed(written.offers) if named in (None, each.server)), None)
+    offer = next((each for each in reversed(written.writer.offers) if named in (None, each.server)), None)
     if offer is None:
         return None
     own = Failure(kind=kind, summary="", servers=(offer.server,), index=offer.index)

@@ -1,14 +1,14 @@
 """Gives one group of a tapped run to the rules on fields."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 
 from raftkit.explain.wrong_steps import failure_of_step
 from raftkit.field_rules.check import check_fields, find_reported_step
 from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.records import Recording
 from raftkit.model import STATE_INVARIANTS, Failure
 from raftkit.runner.gotest.rule_findings import RuleCheck
+from raftkit.runner.gotest.tracing.recordings import recording_of
 from raftkit.runner.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.trace import Event, TestEnded
 from raftkit.trace.run_history import RunHistory
@@ -16,13 +16,9 @@ from raftkit.trace.run_history import RunHistory
 SKIPPED_FIELDS = frozenset({STATE_INVARIANTS})
 
 
-def find_wrong_steps(
-    written: WrittenTrace,
-    events: Sequence[Event],
-    recording_until: Callable[[int], Recording | None],
-) -> RuleCheck:
+def find_wrong_steps(written: WrittenTrace, events: Sequence[Event]) -> RuleCheck:
     """Return one wrong step of each kind, and how much the rules have checked."""
-    recording, seen = recording_until(written.checked_lines), _checked_events(written, events)
+    recording, seen = recording_of(written, written.checked_lines), _checked_events(written, events)
     if recording is None:
         if written.checked_lines < written.lines - 1:
             return RuleCheck()  # a group that begins late has none
@@ -43,14 +39,12 @@ def find_wrong_steps(
     )
 
 
-def has_step(
-    step: Failure,
-    written: WrittenTrace,
-    events: Sequence[Event],
-    recording_until: Callable[[int], Recording | None],
-) -> bool:
+def has_step(step: Failure, written: WrittenTrace, events: Sequence[Event]) -> bool:
     """Whether it is this group that has taken a wrong step."""
-    recording, trace = recording_until(written.checked_lines), RunHistory(_checked_events(written, events))
+    recording, trace = (
+        recording_of(written, written.checked_lines),
+        RunHistory(_checked_events(written, events)),
+    )
     return recording is not None and find_reported_step(History(recording, trace), step) is not None
 
 

@@ -4,7 +4,6 @@ from collections.abc import Sequence
 
 from msgspec import structs
 
-from raftkit.contract import Location
 from raftkit.field_rules.recording.records import Record, Recording, Turn
 from raftkit.runner.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.runner.side_runs.recording_parts import InvalidRecording, RecordingParts
@@ -12,21 +11,24 @@ from raftkit.worlds.messages import SourceLoaded
 
 
 def recording_of(
-    raft: Location, sources: Sequence[SourceLoaded], written: WrittenTrace, last_line: int
+    written: WrittenTrace, last_line: int, sources: Sequence[SourceLoaded] | None = None
 ) -> Recording | None:
-    """Return the recording up to a line of the trace; None if there is none that can be read."""
+    """Return the recording up to a line of the trace; None if there is none that can be read.
+
+    ``sources`` are the recorded files, if these are not the Raft's.
+    """
     parts = RecordingParts()
-    for source in sources:
+    for source in written.setting.sources if sources is None else sources:
         parts.add_source(source)
-    for part in written.parts:
+    for part in written.writer.parts:
         is_due = part.line < last_line or last_line == written.lines - 1
-        if is_due and not parts.add(part) and part is written.parts[-1]:
+        if is_due and not parts.add(part) and part is written.writer.parts[-1]:
             parts.add_locks(part)  # who waits for whom is known even if the recording was full
     try:
-        recording = parts.assemble(raft, written.instances, 1)
+        recording = parts.assemble(written.setting.raft, written.instances, 1)
     except InvalidRecording:
         return None
-    records = _of_traced_servers(recording.records, written.incarnations)
+    records = _of_traced_servers(recording.records, written.writer.incarnations)
     return structs.replace(recording, records=records) if records else None
 
 

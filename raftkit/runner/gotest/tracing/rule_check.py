@@ -12,7 +12,6 @@ from raftkit.runner.gotest.process import ProcessResult
 from raftkit.runner.gotest.rule_findings import RuleCheck
 from raftkit.runner.gotest.tracing.copies import Rerun
 from raftkit.runner.gotest.tracing.field_check import SKIPPED_FIELDS, find_wrong_steps
-from raftkit.runner.gotest.tracing.recordings import recording_of
 from raftkit.runner.gotest.tracing.stalls import find_stall, has_late_pause
 from raftkit.runner.gotest.tracing.tap_reader import NoTrace, TapReader
 from raftkit.runner.gotest.tracing.tapped_run import TappedRun, WrittenTrace, worst_of
@@ -55,12 +54,10 @@ def _check(
     sources: Sequence[SourceLoaded] | None,
     rerun: Rerun,
 ) -> RuleCheck:
-    run = reader.read_checked(ended, rerun)
+    run = reader.read_checked(ended, rerun, sources or ())
     if not run.layout.groups:
         return RuleCheck(blind_spot="the test starts no Raft")  # so there was nothing to skip
-    judged, check = (
-        (run.judge_groups(), RuleCheck()) if sources is None else _with_fields(reader, run, sources)
-    )
+    judged, check = (run.judge_groups(), RuleCheck()) if sources is None else _with_fields(run)
     check = replace(
         check,
         events=judged.lines - judged.log_lines,
@@ -80,13 +77,11 @@ def _check(
     return replace(check, stall=find_stall(events), late_pauses_ns=late_pauses_ns)
 
 
-def _with_fields(
-    reader: TapReader, run: TappedRun, sources: Sequence[SourceLoaded]
-) -> tuple[WrittenTrace, RuleCheck]:
+def _with_fields(run: TappedRun) -> tuple[WrittenTrace, RuleCheck]:
     """Judge each group; return the worst by its messages, and what the fields of all show."""
     if run.unseen.reason:
         return run.judge_groups(), RuleCheck()
-    if not sources:
+    if not run.setting.sources:
         why = "the lab does not compile with the code that raftkit adds to record fields"
         return run.judge_groups(), RuleCheck(blind_spot=why, skipped_checks=SKIPPED_FIELDS)
     judged: list[WrittenTrace] = []
@@ -94,13 +89,8 @@ def _with_fields(
     for group in run.layout.groups:
         events: list[Event] = []
         written = run.judge_group(group, events)
-        check = find_wrong_steps(
-            written,
-            as_stored(events),
-            partial(recording_of, reader.raft, sources, written),
-        )
         judged.append(written)
-        checks.append(check)
+        checks.append(find_wrong_steps(written, as_stored(events)))
     steps = [step for check in checks for step in check.wrong_steps]
     firsts: dict[str, Failure] = {}
     # As within a group, an unconfirmed step must not hide a later, confirmed one.
