@@ -10,11 +10,10 @@ from collections.abc import Callable
 from contextlib import suppress
 from functools import cache as once
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from raftkit.model import RunMode
 from raftkit.worlds.go._cache_size import size_limit, trim_cache
-from raftkit.worlds.go._go_command import cache, locked, object_cache
+from raftkit.worlds.go._go_command import build_folder, cache, locked, object_cache
 from raftkit.worlds.go._inputs import BuildInputs, name_for, states_of
 from raftkit.worlds.go._patched_stdlib import SOURCE
 from raftkit.worlds.go._tinykv import ADAPTER_FILE
@@ -38,9 +37,9 @@ def cached(kind: str, settings: object, inputs: BuildInputs, make: Callable[[Pat
     with locked(record.with_suffix(".lock")):
         if program := _recorded_program(record):
             return program
-        with TemporaryDirectory(prefix="build-", dir=record.parent, ignore_cleanup_errors=True) as folder:
-            built = Path(folder, "world")
-            notes_file(built).write_bytes(make(Path(folder), built))
+        with build_folder() as folder:
+            built = folder / "world"
+            notes_file(built).write_bytes(make(folder, built))
             inputs.check()
             # Other inputs give another name, so no program changes under a command that is using it.
             program = record.with_name(f"{name_for(key, inputs.states)}{kind}.world")

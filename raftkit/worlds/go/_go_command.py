@@ -7,6 +7,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
@@ -60,6 +61,20 @@ def cache() -> Path:
         ) from None
     require_programs(folder, "XDG_CACHE_HOME")
     return folder.resolve()  # the sandbox follows no links
+
+
+@contextmanager
+def build_folder() -> Iterator[Path]:
+    """Yield an empty folder in the cache. If its process is killed, ``trim_cache`` finds it by its name."""
+    with tempfile.TemporaryDirectory(prefix="build-", dir=cache(), ignore_cleanup_errors=True) as folder:
+        yield Path(folder)
+
+
+def replace_in_cache(file: Path, data: bytes) -> None:
+    """Write a file at once. Unlike with ``AtomicFile``, several threads may write the same one."""
+    temporary = file.with_name(f".{file.name}.{os.getpid()}.{threading.get_ident()}.tmp")
+    temporary.write_bytes(data)
+    os.replace(temporary, file)
 
 
 @contextmanager
@@ -143,9 +158,7 @@ def _put_off_trimming(objects: Path) -> None:
     with suppress(OSError):
         objects.mkdir(exist_ok=True)
         # Another command may be reading the file, and Go trims if it finds it empty.
-        with tempfile.NamedTemporaryFile("w", dir=objects, delete=False) as note:
-            note.write(str(int(time.time())))
-        os.replace(note.name, objects / LAST_TRIM)
+        replace_in_cache(objects / LAST_TRIM, str(int(time.time())).encode())
 
 
 def build_settings(toolchain: Toolchain) -> list[object]:

@@ -10,7 +10,7 @@ from raftkit.errors import ContractError
 from raftkit.model import Clock, Limits
 from raftkit.worlds.go._cache import cached, own_source
 from raftkit.worlds.go._flags import program_flags
-from raftkit.worlds.go._go_command import run_go
+from raftkit.worlds.go._go_command import build_folder, run_go
 from raftkit.worlds.go._inputs import BuildInputs
 from raftkit.worlds.go._isolated_build import run_helper
 from raftkit.worlds.go._modules import write_module
@@ -21,6 +21,7 @@ from raftkit.worlds.go._shared_modules import driver_module, put_driver, recordi
 from raftkit.worlds.go._toolchain import Toolchain
 
 HELPER_SECONDS = 60
+TOOL_BASE = SOURCE / "tool" / "tool.go"
 _OUTLINE = SOURCE / "reader" / "outline.go"
 _T = TypeVar("_T")
 Library = dict[Path, str]
@@ -52,35 +53,36 @@ def build_helper(toolchain: Toolchain, name: str) -> Path:
 def put_helper(seen: Replacements, module: Path, name: str) -> None:
     """Add the files of one of these programs to a module."""
     put_source(seen, module / name, name, "main")
+    seen.put_files(module / name, [TOOL_BASE])
     if name == "rewriter":  # its sites have the same trees as the reader's outlines
-        seen.put(module / name / _OUTLINE.name, _OUTLINE.read_text(encoding="utf-8"))
+        seen.put_files(module / name, [_OUTLINE])
 
 
-def ask_helper(program: Path, request: object, answer: type[_T], folder: Path, *, isolate: bool) -> _T:
+def ask_helper(program: Path, request: object, answer: type[_T], *, isolate: bool) -> _T:
     """Let one of our own programs read or rewrite files.
 
     Raises:
         ContractError: It cannot read them.
     """
-    given, result = folder / "request", folder / "result"
-    given.write_bytes(msgspec.msgpack.encode(request))
-    arguments, settings = [str(given), str(result)], runtime_settings(Clock.VIRTUAL, Limits())
-    code, said = run_helper(program, arguments, settings, folder, HELPER_SECONDS, isolate=isolate)
-    if code:
-        raise ContractError(
-            "raftkit cannot read this package",
-            found=said[:2_000],
-            wanted="a helper program that ends without an error",
-        )
-    return msgspec.msgpack.decode(result.read_bytes(), type=answer)
+    with build_folder() as folder:
+        given, result = folder / "request", folder / "result"
+        given.write_bytes(msgspec.msgpack.encode(request))
+        arguments, settings = [str(given), str(result)], runtime_settings(Clock.VIRTUAL, Limits())
+        code, said = run_helper(program, arguments, settings, folder, HELPER_SECONDS, isolate=isolate)
+        if code:
+            raise ContractError(
+                "raftkit cannot read this package",
+                found=said[:2_000],
+                wanted="a helper program that ends without an error",
+            )
+        return msgspec.msgpack.decode(result.read_bytes(), type=answer)
 
 
 def put_source(
     seen: Replacements, folder: Path, source: str, name: str, shared: Collection[str] = ()
 ) -> None:
     """Add a folder of ``source/`` as a package, with MessagePack and the ``shared`` files of the world's driver."""
-    for file in sorted((SOURCE / source).glob("*.go")):
-        seen.put(folder / file.name, file.read_text(encoding="utf-8"))
+    seen.put_files(folder, (SOURCE / source).glob("*.go"))
     for each in ("msgpack.go", *shared):
         text = (SOURCE / "driver" / each).read_text(encoding="utf-8")
         seen.put(folder / each, text.replace("package driver", f"package {name}", 1))

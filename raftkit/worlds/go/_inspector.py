@@ -1,13 +1,11 @@
 """Lets Go's type checker say what a submission does to the course's code: ``source/inspector``."""
 
-import tempfile
 from collections.abc import Iterable
 from enum import StrEnum
 from pathlib import Path
 
 from raftkit.course.go.syntax import GoFile
 from raftkit.errors import ContractError
-from raftkit.worlds.go._go_command import cache
 from raftkit.worlds.go._helpers import ask_helper, build_helper
 from raftkit.worlds.go._toolchain import Toolchain
 
@@ -36,9 +34,8 @@ def inspect_module(
         for file, role in files
     ]
     program = build_helper(toolchain, "inspector")
-    with tempfile.TemporaryDirectory(prefix="build-", dir=cache()) as folder:
-        request = {"module": module, "files": rows}
-        try:
-            return ask_helper(program, request, list[tuple[str, str, int]], Path(folder), isolate=isolate)
-        except ContractError:
-            return None
+    request = {"module": module, "files": rows}
+    try:
+        return ask_helper(program, request, list[tuple[str, str, int]], isolate=isolate)
+    except ContractError:
+        return None

@@ -10,7 +10,7 @@ from raftkit.contract import Location
 from raftkit.course.go.course_files import TESTER_PACKAGES, is_for_tests, with_imported
 from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import package_files
-from raftkit.worlds.go._helpers import ask_helper, put_source
+from raftkit.worlds.go._helpers import ask_helper, build_helper, put_source
 from raftkit.worlds.go._overlay import module_of
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._shared_modules import RECORDER, recording_module
@@ -20,11 +20,9 @@ from raftkit.worlds.messages import SourceLoaded
 
 def put_instrumented_package(
     seen: Replacements,
+    survey: Survey,
     location: Location,
-    rewriter: Path,
-    folder: Path,
     *,
-    isolate: bool,
     tables_file: Path,
     tables_package: str,
     unrecorded: Collection[Path] = (),
@@ -42,7 +40,7 @@ def put_instrumented_package(
     Raises:
         ContractError: The rewriter cannot read the package.
     """
-    root, package, module = location.roots[0], location.path.parent, module_of(location)
+    root, package = location.roots[0], location.path.parent
     if service is None:
         own = [file for file in package_files(package) if seen.read(file) and file not in unrecorded]
         ours = [*seen.added_to(package), *unrecorded]
@@ -50,13 +48,14 @@ def put_instrumented_package(
         own = [file.path for file in service if not is_for_tests(file) and file.path.exists()]
         ours = [file.path for file in service if file.path not in own]
     request = {
-        "module": module,
+        "module": module_of(location),
         "is_service": service is not None,
         "recorder": RECORDER,
         "tables_package": tables_package,
         "files": [(file.relative_to(root).as_posix(), seen.read(file), file in own) for file in own + ours],
     }
-    rewritten, tables = ask_helper(rewriter, request, _Result, folder, isolate=isolate)
+    rewriter = build_helper(survey.toolchain, "rewriter")
+    rewritten, tables = ask_helper(rewriter, request, _Result, isolate=survey.isolate)
     put_recording_module(seen)
     seen.put(tables_file, tables)
     sources: list[SourceLoaded] = []

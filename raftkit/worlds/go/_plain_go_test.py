@@ -17,7 +17,6 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 import msgspec
 
@@ -27,7 +26,7 @@ from raftkit.model import Clock, Remark
 from raftkit.worlds.go._build import run_build
 from raftkit.worlds.go._cache import own_source
 from raftkit.worlds.go._flags import NOT_OPTIMIZED, program_flags
-from raftkit.worlds.go._go_command import build_settings, cache, locked, run_go
+from raftkit.worlds.go._go_command import build_folder, build_settings, cache, locked, run_go
 from raftkit.worlds.go._go_test_remarks import read_vet_complaints, refusal_remark, vet_remark
 from raftkit.worlds.go._gob_caches import share_gob_engines
 from raftkit.worlds.go._inputs import BuildInputs, build_from_one_source, name_for
@@ -68,9 +67,9 @@ def _kept_or_asked(source: GoSource, vet: bool, inputs: BuildInputs) -> tuple[Re
         with suppress(OSError, ValueError, msgspec.DecodeError):
             os.utime(kept)
             return msgspec.json.decode(kept.read_bytes(), type=tuple[Remark, ...])
-        with TemporaryDirectory(prefix="build-", dir=cache(), ignore_cleanup_errors=True) as folder:
+        with build_folder() as folder:
             checks = toolchain.flags.get("vet", "") if vet else "off"
-            remarks = _ask(source.survey(Path(folder), inputs), f"-vet={checks}", is_for_gotest)
+            remarks = _ask(source.survey(folder, inputs), f"-vet={checks}", is_for_gotest)
         inputs.check()
         kept.write_bytes(msgspec.json.encode(remarks))
     return remarks

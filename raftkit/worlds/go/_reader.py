@@ -6,7 +6,6 @@ solutions.
 
 import hashlib
 import os
-import tempfile
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import replace
@@ -22,8 +21,8 @@ from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import LARGEST_BYTES
 from raftkit.errors import ContractError
 from raftkit.worlds.go._cache_size import ANSWERS
-from raftkit.worlds.go._go_command import cache
-from raftkit.worlds.go._helpers import ask_helper, build_helper
+from raftkit.worlds.go._go_command import cache, replace_in_cache
+from raftkit.worlds.go._helpers import TOOL_BASE, ask_helper, build_helper
 from raftkit.worlds.go._patched_stdlib import SOURCE
 from raftkit.worlds.go._toolchain import Toolchain, toolchain_for
 
@@ -65,13 +64,9 @@ def _parse(toolchain: Toolchain, isolate: bool, texts: Mapping[Path, str]) -> li
     if missing := [path for path, text in texts.items() if text and not _is_kept(places[path], path, text)]:
         answers.mkdir(exist_ok=True)
         request = {"tags": tags, "files": [(_valid(path.name), _valid(texts[path])) for path in missing]}
-        program = build_helper(toolchain, "reader")
-        with tempfile.TemporaryDirectory(prefix="build-", dir=cache()) as name:
-            folder = Path(name)
-            given = ask_helper(program, request, list[bytes], folder, isolate=isolate)
-            for path, answer in zip(missing, given, strict=True):
-                (folder / "answer").write_bytes(answer)
-                os.replace(folder / "answer", places[path])
+        given = ask_helper(build_helper(toolchain, "reader"), request, list[bytes], isolate=isolate)
+        for path, answer in zip(missing, given, strict=True):
+            replace_in_cache(places[path], answer)
     return [_loaded(places[path], path, text) if text else GoFile(path) for path, text in texts.items()]
 
 
@@ -85,7 +80,8 @@ def _digest(*texts: str) -> str:
 
 @once
 def _source() -> str:
-    return _digest(*(file.read_text(encoding="utf-8") for file in sorted(SOURCE.glob("reader/*.go"))))
+    files = [TOOL_BASE, *sorted(SOURCE.glob("reader/*.go"))]
+    return _digest(*(file.read_text(encoding="utf-8") for file in files))
 
 
 def _is_kept(answer: Path, path: Path, text: str) -> bool:

@@ -8,6 +8,7 @@ import hashlib
 import json
 import os
 import re
+from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 
@@ -36,6 +37,11 @@ class Replacements:
     def put(self, path: Path, text: str) -> None:
         """Let a text stand at a path."""
         self._seen[str(path)], self._digests[str(path)] = self._write(path, text.encode())
+
+    def put_files(self, folder: Path, files: Iterable[Path]) -> None:
+        """Let some of raftkit's own files stand in a folder, under their names."""
+        for file in sorted(files):
+            self.put(folder / file.name, file.read_text(encoding="utf-8"))
 
     def freeze(self, path: Path) -> None:
         """Let the build see a file as it is now, whatever is saved later.

@@ -46,6 +46,5 @@ def put_slow_places(seen: Replacements, folder: Path, package: str) -> None:
 def put_driver(seen: Replacements) -> None:
     """Let a build see the driver's files. Its go.mod must require ``driver_module()``."""
     folder = driver_module().folder
-    for file in sorted((SOURCE / "driver").glob("*.go")):
-        seen.put(folder / file.name, file.read_text(encoding="utf-8"))
+    seen.put_files(folder, (SOURCE / "driver").glob("*.go"))
     put_slow_places(seen, folder, "driver")

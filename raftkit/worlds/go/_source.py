@@ -9,7 +9,6 @@ import os
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from raftkit.contract import Location, go_imports, go_module
 from raftkit.course.go.course_files import DAEMONS
@@ -17,7 +16,7 @@ from raftkit.course.go.text import TEST_DATA, package_files, read_text, source_f
 from raftkit.course.tester_functions import may_be_daemon
 from raftkit.errors import RaftkitError
 from raftkit.worlds.go._cache import own_source
-from raftkit.worlds.go._go_command import build_settings, cache
+from raftkit.worlds.go._go_command import build_folder, build_settings, cache
 from raftkit.worlds.go._inputs import BuildInputs, build_from_one_source, name_for, package_inputs, states_of
 from raftkit.worlds.go._isolated_build import is_inside, refuse_outside_files
 from raftkit.worlds.go._overlay import module_of
@@ -96,8 +95,8 @@ class GoSource:
         return list(map(Path, states))
 
     def _ask_go(self, inputs: BuildInputs) -> dict[str, str]:
-        with TemporaryDirectory(prefix="build-", dir=cache(), ignore_cleanup_errors=True) as folder:
-            survey = self.survey(Path(folder), inputs)
+        with build_folder() as folder:
+            survey = self.survey(folder, inputs)
             seen, mod = survey.bare_module(survey.folder)
             daemons = self._daemons()
             # Go follows neither a server that a test names in a string, nor `import "../labrpc"` in a module.

@@ -325,8 +325,11 @@ def _toolchain(go: str) -> Toolchain:
 
 
 @lru_cache(maxsize=16)
-def _ask(go: str, settings: tuple[str | None, ...]) -> Toolchain:
-    """The answer holds as long as the ``settings`` are the same."""
+def _ask(go: str, cache_key: tuple[str | None, ...]) -> Toolchain:
+    """Run ``go env``, and return the toolchain that it describes.
+
+    ``cache_key`` is not read. It holds Go's environment variables, so that a change to one of them runs Go again.
+    """
     # A -json in GOFLAGS is meant for go test, but go env would follow it.
     asked = _go_env(go, ("-json=false", *_ASKED), {WANTED_GO: "local", "GOWORK": "off"})
     lines = asked.stdout.strip().splitlines()  # a path may have spaces, as in ~/Library/Application Support

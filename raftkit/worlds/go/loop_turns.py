@@ -33,7 +33,7 @@ def put_loop_turns(seen: Replacements, files: Iterable[GoFile], root: Path, modu
     for file in files:
         if calls := list(in_own_file(file, root)):
             seen.put(file.path, with_calls(file, module, calls))
-    seen.put(root / TIMING / LOOPS.name, LOOPS.read_text(encoding="utf-8"))
+    seen.put_files(root / TIMING, [LOOPS])
     # A service puts its own half in the place of this one.
     seen.put(root / TIMING / "timing.go", LOOPS.with_name("raft.go").read_text(encoding="utf-8"))
 

@@ -38,11 +38,9 @@ def test_a_world_and_the_labs_own_tests_build_for_macos(
     for clock in Clock if cpu == "arm64" else [Clock.VIRTUAL]:
         (folder := tmp_path / clock.name).mkdir()
         _build._compile(
-            locate(str(LAB)),
-            clock,
+            _build._World(locate(str(LAB)), clock, replace_persister=False),
             _build.survey_of(locate(str(LAB)), find_toolchain(), folder),
             folder / "world",
-            replace_persister=False,
         )
         programs.append(folder / "world")
     for lab in (LAB, ROOT / "tests" / "commands" / "gotest" / "process_lab"):

@@ -260,17 +260,15 @@ def test_two_workers_build_a_lab_once(tmp_path: Path, monkeypatch: pytest.Monkey
     """The second one waits, and its progress shows that it does not hang."""
     built = []
 
-    def compile_slowly(
-        _location, _clock, _survey, program: Path, *, race: bool, replace_persister: bool
-    ) -> list[str]:
-        assert not race
-        assert not replace_persister
+    def compile_slowly(world, _survey, program: Path) -> bytes:
+        assert not world.race
+        assert not world.replace_persister
         built.append(program)
         before = progress()
         while len(built) == 1 and progress() == before:
             time.sleep(0.01)
         program.touch(0o700)
-        return []
+        return b""
 
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
     monkeypatch.setattr(_build, "_compile", compile_slowly)

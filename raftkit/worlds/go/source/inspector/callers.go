@@ -51,7 +51,7 @@ func (p *program) namesInStacks(role string) string {
 	p.walk(role, func(node ast.Node) {
 		switch node := node.(type) {
 		case *ast.File:
-			names = append(names, path.Base(p.positions.File(node.Package).Name()))
+			names = append(names, path.Base(positions.File(node.Package).Name()))
 		case *ast.TypeSpec:
 			names = append(names, node.Name.Name)
 		case *ast.FuncDecl:

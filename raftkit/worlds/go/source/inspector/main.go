@@ -7,7 +7,7 @@
 //
 // It reads no library, which would take seconds. So the type of anything from a library is unknown to it.
 //
-// Its two arguments are files in MessagePack: a module's name with its files, and the findings that it writes.
+// It gets a module's name with its files, and answers with its findings.
 package main
 
 import (
@@ -17,7 +17,6 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
-	"os"
 	"path"
 	"strings"
 )
@@ -35,59 +34,44 @@ type file struct {
 }
 
 type program struct {
-	module    string
-	positions *token.FileSet
-	info      *types.Info
-	files     []*file
-	byToken   map[*token.File]*file
-	sources   map[string][]*file        // by the import path of their package
-	packages  map[string]*types.Package // nil while one is being checked
+	module   string
+	info     *types.Info
+	files    []*file
+	byToken  map[*token.File]*file
+	sources  map[string][]*file        // by the import path of their package
+	packages map[string]*types.Package // nil while one is being checked
 
 	parents   map[ast.Node]ast.Node
 	functions map[types.Object]*ast.FuncDecl
 	ownUses   map[types.Object][]*ast.Ident // in the submission's files
 	ofCourse  map[types.Object]bool         // whether the course's files use an object
 
-	findings packer
+	findings row
 	reported map[string]bool
 }
 
-func main() {
-	data, err := os.ReadFile(os.Args[1])
-	if err == nil {
-		request := (&unpacker{data}).value().(map[string]interface{})
-		p := load(request["module"].(string), request["files"].([]interface{}))
-		p.findDeclarations()
-		p.findUsesOfTester()
-		p.findQuestionsForCaller()
-		p.findSharedVariables()
-		result := packer{}
-		result.array(len(p.reported))
-		err = os.WriteFile(os.Args[2], append(result, p.findings...), 0o600)
-	}
-	if err != nil {
-		println(err.Error())
-		os.Exit(1)
-	}
+func respond(request table) row {
+	p := load(request["module"].(string), request["files"].(row))
+	p.findDeclarations()
+	p.findUsesOfTester()
+	p.findQuestionsForCaller()
+	p.findSharedVariables()
+	return p.findings
 }
 
 // report adds a finding, unless its file has the same one already.
 func (p *program) report(at token.Pos, format string, arguments ...interface{}) {
 	what := fmt.Sprintf(format, arguments...)
-	place := p.positions.PositionFor(at, false) // a //line comment must not move it
+	place := positions.PositionFor(at, false) // a //line comment must not move it
 	if key := place.Filename + "\x00" + what; !p.reported[key] {
 		p.reported[key] = true
-		p.findings.array(3)
-		p.findings.text(what)
-		p.findings.text(place.Filename)
-		p.findings.integer(int64(place.Line))
+		p.findings = append(p.findings, row{what, place.Filename, place.Line})
 	}
 }
 
 func load(module string, rows []interface{}) *program {
 	p := &program{
-		module:    module,
-		positions: token.NewFileSet(),
+		module: module,
 		info: &types.Info{
 			Types: map[ast.Expr]types.TypeAndValue{},
 			Defs:  map[*ast.Ident]types.Object{},
@@ -104,10 +88,10 @@ func load(module string, rows []interface{}) *program {
 	}
 	for _, each := range rows {
 		row := each.([]interface{})
-		syntax, err := parser.ParseFile(p.positions, row[0].(string), row[1].(string), parser.SkipObjectResolution)
+		syntax, err := parser.ParseFile(positions, row[0].(string), row[1].(string), parser.SkipObjectResolution)
 		if err == nil { // else its package does not compile, and passes no test
 			f := &file{name: row[0].(string), role: row[2].(string), syntax: syntax}
-			p.files, p.byToken[p.positions.File(syntax.Package)] = append(p.files, f), f
+			p.files, p.byToken[positions.File(syntax.Package)] = append(p.files, f), f
 			p.sources[p.pathOf(f)] = append(p.sources[p.pathOf(f)], f)
 		}
 	}
@@ -133,7 +117,7 @@ func (p *program) check(name string) *types.Package {
 			all = append(all, f.syntax)
 		}
 		config := types.Config{Importer: importer{p, name}, Error: func(error) {}}
-		p.packages[name], _ = config.Check(name, p.positions, all, p.info)
+		p.packages[name], _ = config.Check(name, positions, all, p.info)
 	}
 	return p.packages[name]
 }
@@ -247,8 +231,8 @@ func (p *program) importedMember(node ast.Node) (library, name string) {
 
 // fileOf returns the file that declares an object. For Go's built-ins, it has neither a name nor a role.
 func (p *program) fileOf(object types.Object) file {
-	if object != nil && p.byToken[p.positions.File(object.Pos())] != nil {
-		return *p.byToken[p.positions.File(object.Pos())]
+	if object != nil && p.byToken[positions.File(object.Pos())] != nil {
+		return *p.byToken[positions.File(object.Pos())]
 	}
 	return file{}
 }

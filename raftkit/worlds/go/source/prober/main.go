@@ -6,7 +6,7 @@
 // So the program decides by itself where to stop, in a few nanoseconds for each statement. A conditional breakpoint of
 // Delve would stop the process at each visit of its line. Text is only inserted within lines, and declares no variable.
 //
-// Its two arguments are files in MessagePack: the files that it reads, and their new texts with the list of all sites.
+// It answers with the files' new texts with the list of all sites.
 package main
 
 import (
@@ -14,60 +14,37 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"os"
 	"path"
 	"slices"
-	"sort"
 	"strings"
 )
 
 type file struct {
-	name, text string
-	syntax     *ast.File
-	insertions []insertion
-}
-
-type insertion struct {
-	offset int
-	text   string
+	editedFile
+	syntax *ast.File
 }
 
 var (
-	positions   = token.NewFileSet()
 	serverTypes []string // FOLDER.NAME of each struct that holds the state of a server
-	sites       packer
-	siteCount   int
+	sites       row
 )
 
-func main() {
-	data, err := os.ReadFile(os.Args[1])
-	must(err)
-	request := (&unpacker{data}).value().(map[string]interface{})
+func respond(request table) row {
 	var files []*file
-	for _, each := range request["files"].([]interface{}) {
-		row := each.([]interface{})
-		f := &file{name: row[0].(string), text: row[1].(string)}
+	for _, given := range request["files"].(row) {
+		f := &file{editedFile: editedFile{name: given.(row)[0].(string), text: given.(row)[1].(string)}}
+		var err error
 		if f.syntax, err = parser.ParseFile(positions, f.name, f.text, parser.SkipObjectResolution); err != nil {
 			f.syntax = &ast.File{} // the compiler reports the error, unless a build constraint excludes this file
 		}
 		f.findServerTypes()
 		files = append(files, f)
 	}
-	result := packer{}
-	result.array(2)
-	result.array(len(files))
+	var texts row
 	for _, f := range files {
-		result.text(f.probed(request["probes"].(string)))
+		texts = append(texts, f.probed(request["probes"].(string)))
 	}
-	result.array(siteCount)
-	must(os.WriteFile(os.Args[2], append(result, sites...), 0o600))
-}
-
-func must(err error) {
-	if err != nil {
-		println(err.Error())
-		os.Exit(1)
-	}
+	return row{texts, sites}
 }
 
 // findServerTypes looks for Raft, and for the structs above it. The handouts give each of those a field me.
@@ -108,15 +85,9 @@ func (f *file) probed(probes string) string {
 		}
 	}
 	if len(f.insertions) > 0 {
-		f.insert(f.syntax.Name.End(), fmt.Sprintf(`; import (raftkit %q; raftkit_runtime "runtime")`, probes))
+		f.insert(f.syntax.Name.End(), `; import (raftkit %q; raftkit_runtime "runtime")`, probes)
 	}
-	sort.SliceStable(f.insertions, func(i, j int) bool { return f.insertions[i].offset < f.insertions[j].offset })
-	text, done := strings.Builder{}, 0
-	for _, each := range f.insertions {
-		text.WriteString(f.text[done:each.offset] + each.text)
-		done = each.offset
-	}
-	return text.String() + f.text[done:]
+	return f.newText()
 }
 
 // probeEntry also passes on the receiver if that is a server, and the arguments if the method may handle an RPC.
@@ -183,28 +154,18 @@ func (f *file) probeStatement(function *ast.FuncDecl, statement ast.Stmt) {
 
 // isAddedByRaftkit recognises statements such as `var raftkitLoop ...` and `defer raftkit_taps.Make(...)`.
 func (f *file) isAddedByRaftkit(statement ast.Stmt) bool {
-	text := f.text[positions.PositionFor(statement.Pos(), false).Offset:]
+	text := f.text[offsetAt(statement.Pos()):]
 	text = strings.TrimPrefix(strings.TrimPrefix(text, "var "), "defer ")
 	return strings.HasPrefix(text, "raftkit") || strings.HasPrefix(text, "Raftkit")
 }
 
 // site adds a ProbeSite of _probes.py, and returns its number.
 func (f *file) site(function *ast.FuncDecl, node ast.Node) int {
-	sites.array(5)
-	sites.text(f.name)
-	sites.integer(int64(positions.PositionFor(node.Pos(), false).Line))
-	sites.integer(int64(positions.PositionFor(node.End(), false).Line))
-	sites.text(function.Name.Name)
-	sites.flag(node == function)
-	siteCount++
-	return siteCount - 1
+	sites = append(sites, row{f.name, lineAt(node.Pos()), lineAt(node.End()), function.Name.Name, node == function})
+	return len(sites) - 1
 }
 
 // probe calls Breakpoint from the lab's own function, because Delve shows its caller.
 func (f *file) probe(at token.Pos, call string) {
-	f.insert(at, "if raftkit."+call+" { raftkit_runtime.Breakpoint() }; ")
-}
-
-func (f *file) insert(at token.Pos, text string) {
-	f.insertions = append(f.insertions, insertion{positions.PositionFor(at, false).Offset, text})
+	f.insert(at, "if raftkit.%s { raftkit_runtime.Breakpoint() }; ", call)
 }

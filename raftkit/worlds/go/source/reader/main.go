@@ -1,6 +1,6 @@
 // The reader says what Go files declare and use, and where. raftkit/course/go/syntax.py describes its answers.
 //
-// Its two arguments are files in MessagePack: build tags with names and texts, and an answer for each text.
+// It gets build tags with names and texts, and gives an answer for each text.
 package main
 
 import (
@@ -11,14 +11,11 @@ import (
 	"go/scanner"
 	"go/token"
 	"io"
-	"os"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 )
-
-type row = []interface{}
 
 // An offset counts bytes. In an answer it counts characters, as Python does.
 type offset int
@@ -32,20 +29,12 @@ type file struct {
 	passedTo   map[offset]string // by the place of a first argument, the function that is called
 }
 
-func main() {
-	data, err := os.ReadFile(os.Args[1])
-	if err == nil {
-		request, answers := (&unpacker{data}).value().(map[string]interface{}), packer{}
-		answers.array(len(request["files"].(row)))
-		for _, each := range request["files"].(row) {
-			answers.bytes(answer(each.(row)[0].(string), each.(row)[1].(string), request["tags"].(string)))
-		}
-		err = os.WriteFile(os.Args[2], answers, 0o600)
+func respond(request table) (answers row) {
+	for _, given := range request["files"].(row) {
+		name, text := given.(row)[0].(string), given.(row)[1].(string)
+		answers = append(answers, answer(name, text, request["tags"].(string)))
 	}
-	if err != nil {
-		println(err.Error())
-		os.Exit(1)
-	}
+	return answers
 }
 
 func answer(name, text, tags string) (p packer) {

@@ -35,23 +35,16 @@ func (p place) under(condition *site, branch bool) place {
 type site struct {
 	place
 	number, line, lastLine, kind int
-	assigns                      []assignment
+	assigns                      row // each is a name, its line, the names that it reads, and whether it is local
 	reads, calls                 []string
 	syntax                       *tree
 	mayWrite                     bool   // the recorder looks at the server's fields after it
 	lock                         string // the source text of the lock that it takes
 }
 
-type assignment struct {
-	name    string
-	line    int
-	reads   []string
-	isLocal bool
-}
-
 // site adds the site from one position to another, which consists of the given nodes. A node may be nil.
 func (r *rewriter) site(at place, kind int, from token.Pos, to token.Pos, nodes ...ast.Node) *site {
-	s := &site{place: at, number: len(r.sites), line: r.line(from), lastLine: r.line(to), kind: kind}
+	s := &site{place: at, number: len(r.sites), line: lineAt(from), lastLine: lineAt(to), kind: kind}
 	s.syntax = r.file.outline.statements[from]
 	r.sites = append(r.sites, s)
 	for _, node := range nodes {
@@ -104,7 +97,7 @@ func (r *rewriter) assign(s *site, target ast.Expr, values ...ast.Expr) {
 	_, isVariable := target.(*ast.Ident)
 	s.mayWrite = s.mayWrite || !isVariable
 	if name != nil {
-		s.assigns = append(s.assigns, assignment{r.key(name), r.line(target.Pos()), r.allNames(values...), r.isLocal(name)})
+		s.assigns = append(s.assigns, row{r.key(name), lineAt(target.Pos()), r.allNames(values...), r.isLocal(name)})
 	}
 }
 
@@ -134,7 +127,7 @@ func (r *rewriter) describeLiteral(s *site, literal *ast.CompositeLit) {
 			name = fields.Field(i).Name()
 		}
 		if name != "" {
-			s.assigns = append(s.assigns, assignment{name, r.line(element.Pos()), r.allNames(value), false})
+			s.assigns = append(s.assigns, row{name, lineAt(element.Pos()), r.allNames(value), false})
 		}
 	}
 }
@@ -305,31 +298,6 @@ func add(names []string, name string) []string {
 	return append(names, name)
 }
 
-func (s *site) pack(p *packer, file string) {
-	p.array(11)
-	p.text(file)
-	p.integer(int64(s.line))
-	p.integer(int64(s.lastLine))
-	p.text(s.function)
-	p.integer(int64(s.kind))
-	p.integer(int64(s.parent))
-	p.flag(s.branch)
-	p.array(len(s.assigns))
-	for _, each := range s.assigns {
-		p.array(4)
-		p.text(each.name)
-		p.integer(int64(each.line))
-		p.texts(each.reads)
-		p.flag(each.isLocal)
-	}
-	p.texts(s.reads)
-	p.texts(s.calls)
-	s.syntax.pack(p)
-}
-
-func (p *packer) texts(texts []string) {
-	p.array(len(texts))
-	for _, each := range texts {
-		p.text(each)
-	}
+func (s *site) row(file string) row {
+	return row{file, s.line, s.lastLine, s.function, s.kind, s.parent, s.branch, s.assigns, s.reads, s.calls, s.syntax}
 }

@@ -50,7 +50,7 @@ func (r *rewriter) block(at place, statements []ast.Stmt) {
 
 // statement instruments one. Its start is that of its label, which must stay next to a loop, a switch or a select.
 func (r *rewriter) statement(at place, statement ast.Stmt, start token.Pos) {
-	if rest := strings.TrimPrefix(r.file.text[r.offset(statement.Pos()):], "var "); strings.HasPrefix(rest, "raftkit") {
+	if rest := strings.TrimPrefix(r.file.text[offsetAt(statement.Pos()):], "var "); strings.HasPrefix(rest, "raftkit") {
 		return // `raftkit gotest` has added it, so that loops take time
 	}
 	switch s := statement.(type) {

@@ -4,7 +4,7 @@
 //	func (rf *Raft) GetState() (int, bool) {
 //	func (rf *Raft) GetState() (raftkit0 int, raftkit1 bool) { defer raftkit_taps.Raft("GetState", rf)(&raftkit0, &raftkit1);
 //
-// Its two arguments are files in MessagePack: the files that it reads, and their new texts.
+// It answers with the files' new texts.
 package main
 
 import (
@@ -13,9 +13,7 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
-	"os"
 	"regexp"
-	"sort"
 	"strings"
 )
 
@@ -36,47 +34,28 @@ var testName = regexp.MustCompile(`^Test[^a-z]`)
 var ownNames map[string]interface{}
 
 type file struct {
-	name, text, pkg string
-	positions       *token.FileSet
-	insertions      []insertion
-	names           int // that it has given to parameters and results
+	editedFile
+	pkg   string
+	names int // that it has given to parameters and results
 }
 
-type insertion struct {
-	offset int
-	text   string
-}
-
-func main() {
-	data, err := os.ReadFile(os.Args[1])
-	must(err)
-	request := (&unpacker{data}).value().(map[string]interface{})
-	ownNames = request["names"].(map[string]interface{})
-	usualNames = request["usual_names"].(map[string]interface{})
-	for _, each := range request["tapped"].([]interface{}) {
-		row := each.([]interface{})
-		taps = append(taps, tap{row[0].(string), regexp.MustCompile("^(" + row[1].(string) + ")$")})
+func respond(request table) (texts row) {
+	ownNames = request["names"].(table)
+	usualNames = request["usual_names"].(table)
+	for _, tapped := range request["tapped"].(row) {
+		name, pattern := tapped.(row)[0].(string), tapped.(row)[1].(string)
+		taps = append(taps, tap{name, regexp.MustCompile("^(" + pattern + ")$")})
 	}
-	rows := request["files"].([]interface{})
-	result := packer{}
-	result.array(len(rows))
-	for _, each := range rows {
-		row := each.([]interface{})
-		f := &file{name: row[0].(string), text: row[1].(string), pkg: row[2].(string), positions: token.NewFileSet()}
-		result.text(f.tapped(request["taps"].(string)))
+	for _, each := range request["files"].(row) {
+		given := each.(row)
+		f := &file{editedFile: editedFile{name: given[0].(string), text: given[1].(string)}, pkg: given[2].(string)}
+		texts = append(texts, f.tapped(request["taps"].(string)))
 	}
-	must(os.WriteFile(os.Args[2], result, 0o600))
-}
-
-func must(err error) {
-	if err != nil {
-		println(err.Error())
-		os.Exit(1)
-	}
+	return texts
 }
 
 func (f *file) tapped(path string) string {
-	syntax, err := parser.ParseFile(f.positions, f.name, f.text, parser.SkipObjectResolution)
+	syntax, err := parser.ParseFile(positions, f.name, f.text, parser.SkipObjectResolution)
 	if err != nil { // the lab compiles, so a build constraint excludes this file
 		return f.text
 	}
@@ -97,17 +76,7 @@ func (f *file) tapped(path string) string {
 	if len(f.insertions) > 0 {
 		f.insert(syntax.Name.End(), "; import raftkit_taps %q", path)
 	}
-	sort.SliceStable(f.insertions, func(i, j int) bool { return f.insertions[i].offset < f.insertions[j].offset })
-	text, done := strings.Builder{}, 0
-	for _, each := range f.insertions {
-		text.WriteString(f.text[done:each.offset] + each.text)
-		done = each.offset
-	}
-	return text.String() + f.text[done:]
-}
-
-func (f *file) insert(at token.Pos, format string, arguments ...interface{}) {
-	f.insertions = append(f.insertions, insertion{f.positions.PositionFor(at, false).Offset, fmt.Sprintf(format, arguments...)})
+	return f.newText()
 }
 
 func (f *file) isTest(function *ast.FuncDecl) bool {
@@ -241,7 +210,7 @@ func (f *file) followTest(function *ast.FuncDecl) {
 		for _, each := range statements {
 			switch each.(type) {
 			case *ast.ExprStmt, *ast.AssignStmt, *ast.IfStmt:
-				f.insert(each.Pos(), "raftkit_taps.At(%q, %d); ", f.name, f.positions.PositionFor(each.Pos(), false).Line)
+				f.insert(each.Pos(), "raftkit_taps.At(%q, %d); ", f.name, lineAt(each.Pos()))
 			}
 		}
 		return true
