@@ -20,7 +20,7 @@ from raftkit.course.names import (
     rename_tests,
 )
 from raftkit.errors import SuiteError
-from raftkit.runner.gotest import select_tests
+from raftkit.runner.gotest.select import select_tests
 from raftkit.suite import find_tests, suites_dir
 
 ROOT = Path(__file__).parents[2]

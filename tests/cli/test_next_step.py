@@ -19,7 +19,7 @@ from raftkit.commands.test.options import Options
 from raftkit.model import SECOND, USUAL_MODE, Clock, Limits, RunMode
 from raftkit.model.harshness import Harshness
 from raftkit.report.screen.folding import fit
-from raftkit.runner.gotest import Package
+from raftkit.runner.gotest.build import Package
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runs.batch.plan.options import BatchOptions
 from raftkit.runs.batch.plan.seeds import Seeds

@@ -9,15 +9,3 @@ from a second run (``tracing/``).
 ``course/complaints.py`` says what a tester's error message proves. What a run's folder keeps, and its replay, are in
 ``raftkit/runs/gotest/``.
 """
-
-from raftkit.runner.gotest.build import Package, build_tests, daemons_of
-from raftkit.runner.gotest.labs import find_package
-from raftkit.runner.gotest.select import select_tests
-
-__all__ = [
-    "Package",
-    "build_tests",
-    "daemons_of",
-    "find_package",
-    "select_tests",
-]

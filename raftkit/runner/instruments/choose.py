@@ -3,7 +3,6 @@
 from raftkit.runner.instruments.app import AppInstrument
 from raftkit.runner.instruments.continuation import ContinuationInstrument
 from raftkit.runner.instruments.deadlock_watch import DeadlockWatch
-from raftkit.runner.instruments.debugging import DebuggerInstrument
 from raftkit.runner.instruments.event_limit import EventLimit
 from raftkit.runner.instruments.go_lab import GoLabInstrument
 from raftkit.runner.instruments.instrument import Instrument, Instruments
@@ -18,7 +17,7 @@ from raftkit.suite import Test
 def choose_instruments(request: RunRequest, test: Test, lessons: Lessons, *given: Instrument) -> Instruments:
     """Return the instruments for one try of a run, with those that the caller has ``given`` near the end."""
     # The excuse comes first: a try that does not count needs no further review.
-    instruments: list[Instrument] = [SlownessExcuse(), MessageNames(request, test, lessons)]
+    instruments: list[Instrument] = [SlownessExcuse(), MessageNames(request, lessons)]
     instruments.append(LearningInstrument() if is_learning(request) else DeadlockWatch())
     if isinstance(request.change, Continuation):
         instruments.append(ContinuationInstrument(request.change))
@@ -30,5 +29,5 @@ def choose_instruments(request: RunRequest, test: Test, lessons: Lessons, *given
         instruments.append(EventLimit(request.conditions.most_events))
     instruments += given
     if isinstance(request.purpose, ForDebugger):
-        instruments.append(DebuggerInstrument(request.purpose))
+        instruments.append(request.purpose.debugger)
     return Instruments(instruments)

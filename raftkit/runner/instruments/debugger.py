@@ -7,19 +7,22 @@ was looked at changes nothing: after ``continue`` the run ends as it would have.
 import pdb
 import re
 import sys
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from types import FrameType
-from typing import IO, Any
+from typing import IO, Any, cast
 
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.errors import RaftkitError
 from raftkit.model import MS, SECOND, Result, seconds
+from raftkit.oracles import Record
+from raftkit.runner.instruments.instrument import Instrument
 from raftkit.runner.instruments.line_visits import LineStop, Visit, line_tracer
 from raftkit.simulator import Task
 from raftkit.support.paths import is_implementation_file
-from raftkit.worlds import StuckThread
+from raftkit.worlds import PerServerWorld, StuckThread, World
+from raftkit.worlds.faster_clocks import FasterClocks
 from raftkit.worlds.inline import InlineWorld
 
 _WORD = re.compile(r"[A-Za-z0-9_]+")
@@ -94,15 +97,17 @@ class Breakpoints:
 
 
 class DebuggedServers:
-    """Where the servers live that are debugged: all in one world, or each in one of its own.
+    """Where the servers live that are debugged: all in one world of this process, or each in one of its own."""
 
-    Args:
-        clock_factor: How much faster time passes in them than in the test, whose time is shown.
-    """
+    def __init__(self, world: World) -> None:
+        self._world = world
+        self._clock_factor = 1  # how much faster time passes in them than in the test, whose time is shown
+        if isinstance(world, FasterClocks):
+            self._world, self._clock_factor = world.inner, world.factor
 
-    def __init__(self, worlds: Callable[[], Sequence[InlineWorld]], *, clock_factor: int = 1) -> None:
-        self._worlds = worlds
-        self._clock_factor = clock_factor
+    def _worlds(self) -> list[InlineWorld]:
+        worlds = self._world.members if isinstance(self._world, PerServerWorld) else [self._world]
+        return cast("list[InlineWorld]", worlds)
 
     @property
     def now_ns(self) -> int:
@@ -125,7 +130,7 @@ class DebuggedServers:
         return [(at_ns // self._clock_factor, task) for at_ns, task in timers]
 
 
-class TimeDebugger:
+class TimeDebugger(Instrument):
     """Stops a run where it was asked to.
 
     Args:
@@ -176,9 +181,9 @@ class TimeDebugger:
             self._quits = self._starts_again = False
             self._breaks = replace(self._breaks, line=None)
 
-    def attach(self, world: DebuggedServers, group: RaftGroup) -> None:
+    def listen(self, group: RaftGroup, record: Record) -> None:
         """Learn what is debugged, once it has been built."""
-        self._world, self._group = world, group
+        self._world, self._group = DebuggedServers(group.cluster.world), group
         self.visits.clear()  # those of a try that did not count
         self.steps.clear()
         if self._breaks.line is not None:

@@ -8,7 +8,6 @@ from raftkit.contract.languages import Ability
 from raftkit.errors import RunFailed
 from raftkit.model import (
     CHAOS,
-    INFERRED,
     SAVES,
     SECOND,
     STORM,
@@ -21,16 +20,17 @@ from raftkit.model import (
 from raftkit.model.evidence import Evidence
 from raftkit.model.failure_kinds import is_overdue, is_unsafe
 from raftkit.runner.judging.failures import (
-    answers_by_calls,
+    ANSWERS_BY_CALLS,
+    FOLLOWERS_FETCH,
+    NO_INSTALL_SNAPSHOT,
     deadlock,
     deadlock_with_service,
-    followers_fetch,
     internal_error,
     interrupted,
     no_fault_effect,
-    no_install_snapshot,
     no_snapshots,
     not_a_matter_of_safety,
+    not_applicable,
     out_of_memory,
     required_event_missing,
     ruled_out,
@@ -103,13 +103,13 @@ class Diagnosis:
             lines = {line for line, _, _ in without_effect}
             are_aimed_at_snapshots = lines <= self._test.lines_aimed_at_install_snapshot
             if are_aimed_at_snapshots and self._oracle_runner.snapshot_route.avoids_install_snapshot:
-                return Verdict.NOT_APPLICABLE, replace(no_install_snapshot(failure), variant=INFERRED)
+                return not_applicable(failure, NO_INSTALL_SNAPSHOT)
         else:
             return None
         if self._oracle_runner.fetching.is_shown:
-            return Verdict.NOT_APPLICABLE, replace(followers_fetch(failure), variant=INFERRED)
+            return not_applicable(failure, FOLLOWERS_FETCH)
         fact = self._oracle_runner.excuse(*self._test.ruled_out_by)
-        return (Verdict.NOT_APPLICABLE, ruled_out(failure, fact)) if fact else (Verdict.VACUOUS, failure)
+        return ruled_out(failure, fact) if fact else (Verdict.VACUOUS, failure)
 
     def watch_for_deadlock(self) -> None:
         """Look for a deadlock again and again; this runs as a task beside the test."""
@@ -130,7 +130,7 @@ class Diagnosis:
         if failure.where is None:
             failure = replace(failure, where=self.where())
         if fact := self._oracle_runner.excuse(error.unless):
-            return Verdict.NOT_APPLICABLE, ruled_out(failure, fact)
+            return ruled_out(failure, fact)
         if self._test.part in (STORM, SWARM, CHAOS, SAVES) and failure.any_evidence.lacks_snapshots:
             return Verdict.NOT_APPLICABLE, no_snapshots(failure)
         if failure.kind == MemoryError.__name__:  # Python gives it no message
@@ -148,8 +148,8 @@ class Diagnosis:
                     self._deadlock(chain), where=failure.where, observed=seen_as
                 )
         is_excusable = verdict is Verdict.FAILED and not is_unsafe(verdict, failure.kind)
-        if is_excusable and (excuse := self._if_other_design(failure)):
-            return Verdict.NOT_APPLICABLE, replace(excuse, variant=INFERRED)
+        if is_excusable and (reason := self._if_other_design()):
+            return not_applicable(failure, reason)
         if verdict is Verdict.TIMED_OUT:
             failure = self._with_service_threads(self._with_pending(failure))
         elif is_overdue(failure.kind) and not failure.details:
@@ -163,13 +163,13 @@ class Diagnosis:
             failure = with_late_index(failure, self._group.fate_of_gap())
         return verdict, failure
 
-    def _if_other_design(self, failure: Failure) -> Failure | None:
+    def _if_other_design(self) -> str | None:
         """Return why the test does not apply, if its faults strike the wrong messages of this Raft."""
         if self._oracle_runner.fetching.is_shown and self._test.steps_assume_pushed_entries:
-            return followers_fetch(failure)
+            return FOLLOWERS_FETCH
         called_answers = self._oracle_runner.record.reader.called_answers
         if called_answers.is_shown and self._cluster.network.rules.spare_only_replies:
-            return answers_by_calls(failure)
+            return ANSWERS_BY_CALLS
         return None
 
     def _with_service_threads(self, failure: Failure) -> Failure:

@@ -8,7 +8,16 @@ from itertools import pairwise
 
 from msgspec import structs
 
-from raftkit.model import LATE_INDEX_NS, MS, NO_SNAPSHOTS, Failure, FailureLocation, seconds
+from raftkit.model import (
+    INFERRED,
+    LATE_INDEX_NS,
+    MS,
+    NO_SNAPSHOTS,
+    Failure,
+    FailureLocation,
+    Verdict,
+    seconds,
+)
 from raftkit.model.evidence import Evidence, GrownEntries, LateIndex
 from raftkit.model.stack_text import outermost_frame
 from raftkit.oracles import describe_fact
@@ -55,48 +64,35 @@ def required_event_missing(missing: Sequence[str], where: FailureLocation, *, is
     )
 
 
-def ruled_out(failure: Failure, fact: str) -> Failure:
-    """A check for a situation that a sound design rules out."""
-    return Failure(
+FOLLOWERS_FETCH = (
+    "followers fetch entries in this design, but the test's faults assume that the leader sends them"
+)
+"""For a test whose faults are aimed at requests with entries, in a design that has none."""
+NO_INSTALL_SNAPSHOT = (
+    "snapshots travel in another RPC in this design, but the test's faults are aimed at InstallSnapshot"
+)
+ANSWERS_BY_CALLS = (
+    "servers answer by calls of their own in this design, but the test's faults let only replies pass"
+)
+"""For a test that stops a server's calls and expects its answers."""
+
+
+def not_applicable(failure: Failure, reason: str, variant: str = INFERRED) -> tuple[Verdict, Failure]:
+    """Return the end of a test that does not fit a design, in place of what it would have been."""
+    return Verdict.NOT_APPLICABLE, Failure(
         kind="NotApplicable",
-        summary=f"this design avoids the situation that the test is about: {describe_fact(fact)}",
+        summary=reason,
+        variant=variant,
         where=failure.where,
         expected=failure.expected,
         observed=failure.summary,
     )
 
 
-def followers_fetch(failure: Failure) -> Failure:
-    """The end of a test whose faults are aimed at requests with entries, in a design that has none."""
-    return Failure(
-        kind="NotApplicable",
-        summary="followers fetch entries in this design, but the test's faults assume that the leader sends them",
-        where=failure.where,
-        expected=failure.expected,
-        observed=failure.summary,
-    )
-
-
-def no_install_snapshot(failure: Failure) -> Failure:
-    """The end of a test whose faults are aimed at InstallSnapshot, in a design that sends snapshots in another way."""
-    return Failure(
-        kind="NotApplicable",
-        summary="snapshots travel in another RPC in this design, but the test's faults are aimed at InstallSnapshot",
-        where=failure.where,
-        expected=failure.expected,
-        observed=failure.summary,
-    )
-
-
-def answers_by_calls(failure: Failure) -> Failure:
-    """The end of a test that stops a server's calls and expects its answers, in a design whose answers are calls."""
-    return Failure(
-        kind="NotApplicable",
-        summary="servers answer by calls of their own in this design, but the test's faults let only replies pass",
-        where=failure.where,
-        expected=failure.expected,
-        observed=failure.summary,
-    )
+def ruled_out(failure: Failure, fact: str) -> tuple[Verdict, Failure]:
+    """Return the end of a test that checks for a situation which a sound design rules out."""
+    reason = f"this design avoids the situation that the test is about: {describe_fact(fact)}"
+    return not_applicable(failure, reason, variant="")
 
 
 def no_snapshots(failure: Failure) -> Failure:

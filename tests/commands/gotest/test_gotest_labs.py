@@ -6,9 +6,9 @@ import pytest
 
 from raftkit.course.go.reader import WITHOUT_GO
 from raftkit.errors import ContractError, SuiteError
-from raftkit.runner.gotest import Package, find_package, select_tests
-from raftkit.runner.gotest.labs import labs_beside, names_a_lab, raft_beside
-from raftkit.runner.gotest.select import lab_with_tests
+from raftkit.runner.gotest.build import Package
+from raftkit.runner.gotest.labs import find_package, labs_beside, names_a_lab, raft_beside
+from raftkit.runner.gotest.select import lab_with_tests, select_tests
 
 OLD = {"raft": "Election2A", "kvraft": "Basic3A Size3B", "shardctrler": "Basic", "mr": "", "main": ""}
 NEW = {

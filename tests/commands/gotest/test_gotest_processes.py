@@ -12,8 +12,10 @@ from packages import LAB, gotest, make_package, needs_go
 from waiting import children, wait_for, wait_until_ended
 
 from raftkit.model import USUAL_MODE, Clock, Limits, Verdict
-from raftkit.runner.gotest import build_tests, find_package, process
+from raftkit.runner.gotest import process
+from raftkit.runner.gotest.build import build_tests
 from raftkit.runner.gotest.go_test_output import Numbers, read_output, readable_output
+from raftkit.runner.gotest.labs import find_package
 from raftkit.runner.gotest.verdict import judge
 from raftkit.support.processes.stats import sample_of
 

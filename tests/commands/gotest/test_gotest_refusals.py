@@ -8,7 +8,8 @@ from packages import ROOT, gotest, make_package, needs_go
 from raftkit_command import without_first_build
 
 from raftkit.errors import ContractError, SuiteError
-from raftkit.runner.gotest import find_package, select_tests
+from raftkit.runner.gotest.labs import find_package
+from raftkit.runner.gotest.select import select_tests
 from raftkit.worlds.go import find_toolchain
 
 NAMES = ("TestInitialElection2A", "TestBasicAgree2B", "TestFigure82C", "TestUnreliable2C")

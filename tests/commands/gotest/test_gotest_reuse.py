@@ -8,7 +8,8 @@ import pytest
 from packages import make_package, needs_go
 
 from raftkit.model import USUAL_MODE
-from raftkit.runner.gotest import build_tests, find_package
+from raftkit.runner.gotest.build import build_tests
+from raftkit.runner.gotest.labs import find_package
 from raftkit.worlds.go import _build
 
 pytestmark = [needs_go, pytest.mark.slow]

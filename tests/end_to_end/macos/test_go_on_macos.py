@@ -13,7 +13,8 @@ from variants import TICKER, VARIANTS, make_variant
 from raftkit.cli.doctor import CONTAINER_COMMAND
 from raftkit.contract import locate
 from raftkit.model import USUAL_MODE, Clock
-from raftkit.runner.gotest import build_tests, find_package
+from raftkit.runner.gotest.build import build_tests
+from raftkit.runner.gotest.labs import find_package
 from raftkit.worlds.go import _build, _flags, _go_command, _toolchain, find_toolchain
 from raftkit.worlds.go._helpers import build_helper
 

@@ -11,8 +11,9 @@ from variants import LIMITS, ROOT, copy_lab, needs_go
 from raftkit.contract import locate
 from raftkit.model import Layer, RunMode, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.gotest import build, build_tests, find_package
-from raftkit.runner.gotest.labs import raft_beside
+from raftkit.runner.gotest import build
+from raftkit.runner.gotest.build import build_tests
+from raftkit.runner.gotest.labs import find_package, raft_beside
 from raftkit.runner.gotest.tapped_build import build_with_taps
 from raftkit.runner.side_runs.instrumented_run import record
 from raftkit.worlds.go import _build, build_instrumented
