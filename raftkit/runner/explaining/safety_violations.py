@@ -1,6 +1,7 @@
 """Decides which findings prove that a Raft is unsafe. Those fail a command, even if all of its tests have passed.
 
-The proof must not rest on raftkit's reading of the servers' fields alone, because a correct design can look wrong
+Invariants: the answer follows from the failure alone, and no pause or delay can make it true of a correct Raft. So
+the proof must not rest on raftkit's reading of the servers' fields alone, because a correct design can look wrong
 there. Nor does a hang, a data race or a lab's own ``panic`` count: none shows a wrong value, and the last may only
 mean that raftkit has paused a goroutine for longer than the author expected.
 
@@ -28,9 +29,9 @@ def is_safety_violation(failure: Failure | None) -> bool:
     if failure is None:
         return False
     if failure.kind == WRONG_STEP:
-        return bool(failure.witness)
+        return bool(failure.witness)  # the messages or a clone have confirmed what the fields show
     if failure.kind == "TestFailed":
-        return is_wrong_at_any_pace(failure)
+        return is_wrong_at_any_pace(failure)  # a tester that has only waited in vain proves nothing
     if is_runtime_panic(failure):
         # A tester that finds no leader uses -1 as an index, so the innermost frame must be the lab's.
         stack = crash_stack(failure.details, failure.thread_lines)
@@ -42,4 +43,4 @@ def is_runtime_panic(failure: Failure) -> bool:
     """Whether Go's runtime has ended the program, and not a call of ``panic`` in the lab or its tester."""
     if failure.kind == "Panic":
         return bool(_BY_RUNTIME.match(failure.variant))
-    return failure.kind == "FatalError"
+    return failure.kind == "FatalError"  # only the runtime raises these, as for concurrent map writes

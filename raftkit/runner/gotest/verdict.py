@@ -1,6 +1,9 @@
 """From how a process ended to a result, and to the signature that groups it with others.
 
-The exit code and the notes decide the verdict. The output only gives the words.
+Invariants: a test passes only if it stayed within its limits, exited with 0, and noted a pass under its own name. The
+lab can print anything, so its output never turns a failure into a pass. The output gives the words, and tells kinds of
+failure apart. It fails a test only by a report of the race detector, which is read only with ``--race``. All is judged
+from one process: ``deciding_run.py`` may still excuse the failure, or fail the pass.
 """
 
 import re
@@ -81,15 +84,17 @@ def judge(
     if output.race:  # also where the test has passed: with --real, a server's own process may report it
         return _race(output.race, root)
     end = ended.note(Note.END)
-    if reason := ended.note(Note.NEEDS_REAL):
+    if reason := ended.note(Note.NEEDS_REAL):  # then neither a pass nor a failure means anything
         summary = f"this test needs --real: {reason}"
         return Ending(Verdict.NOT_APPLICABLE, Failure(kind="NotApplicable", summary=summary))
     if not ended.strike and ended.code == 0 and end == f"PASS {test}":  # a lab could let another test run
         return None
+    # This comes before the panics, because Go also ends a test at its time limit with a panic.
     if ended.strike or end == "TIMEOUT":
         return _stopped(test, ended, output, limits, root)
     if panic := _PANIC.match(output.dump):
         return _panic(panic, output, root)
+    # log.Fatal exits with 1 and leaves no note. In the tester that is a complaint, and in the lab a crash.
     if (
         tests
         and not end
@@ -99,7 +104,7 @@ def judge(
         end, output = "FAIL", replace(output, complaint=fatal[0], complaint_with_ends="", place=fatal[1])
     if end == "FAIL" and not ended.has_stacks:
         return _complained(test, ended, output)
-    if end in _SKIPS and ended.code == 0:
+    if end in _SKIPS and ended.code == 0:  # `go test` calls this ok, but nothing was tested
         failure = Failure(kind="Skipped", summary=_SKIPS[end], details=output.lines)
         return Ending(Verdict.VACUOUS, failure, test)
     return _died(ended.code, output)
@@ -150,7 +155,7 @@ def _stopped(test: str, ended: ProcessResult, output: GoTestOutput, limits: Limi
         return Ending(
             Verdict.BUSY, failure, looping.frames[-1].function if (looping := running or own) else ""
         )
-    if strike not in ("", "time"):
+    if strike not in ("", "time"):  # processor time or memory, which all worlds word alike
         error = struck(strike, limits, limits.memory_bytes, CrashOutput("", details, ""))
         return Ending(error.verdict, error.failure)
 

@@ -1,4 +1,10 @@
-"""Finds the verdict of a run that did not pass, and adds to its failure what the world and the trace still show."""
+"""Finds the verdict of a run that did not pass, and adds to its failure what the world and the trace still show.
+
+Invariants: an exception of raftkit's own, or a fault of the machine, gives the verdict *error*, which never counts
+against the implementation. A run in which nothing broke, but which lacks what its test is about, is vacuous, or not
+applicable if the design rules that situation out.
+If threads are deadlocked when a check fails or the time is up, the deadlock is the failure.
+"""
 
 import signal
 from dataclasses import replace

@@ -1,4 +1,9 @@
-"""Says whether Raft or the key/value service above it has failed, as far as the failure itself shows that."""
+"""Says whether Raft or the key/value service above it has failed, as far as the failure itself shows that.
+
+Invariants: this makes no run, never changes a verdict, and keeps a blame that is there already. A final blame is not
+questioned again. Any other is a first guess, which ``side_runs/raft_or_service.py`` may overrule by repeating the test
+on raftkit's Raft.
+"""
 
 from contextlib import suppress
 from dataclasses import replace
@@ -47,12 +52,13 @@ def _blame(verdict: Verdict, failure: Failure, location: Location) -> Blame:
         )
     if failure.kind in _ONLY_BY_SERVICES:
         return Blame(Layer.SERVICE, Basis.RULE, "the service decides when to take a snapshot", is_final=True)
-    if breaks_raft(failure.kind):
+    if breaks_raft(failure.kind):  # not final: a service can cause this, by changing a command in the log
         return Blame(Layer.RAFT, Basis.RULE, "a rule of Raft is broken")
     if failure.variant == HELD_OVER_PUT:
         return Blame(
             Layer.RAFT, Basis.RULE, "a Raft must hold no lock while it waits for its service", is_final=True
         )
+    # Other failures may list threads, too, but a thread that waits need not be at fault.
     layers = _layers(failure, service) if verdict in _WITH_STACKS or failure.kind == "DataRace" else set()
     if len(layers) == 1 and (layer := layers.pop()) is not Layer.UNDECIDED:
         name = "Raft" if layer is Layer.RAFT else "the service"
@@ -73,7 +79,7 @@ def _layers(failure: Failure, service: Service) -> set[Layer]:
 def layer_of(frame: StackFrame, service: Service) -> Layer | None:
     """Return whose line a frame is; None if it is of neither Raft nor the service."""
     is_rafts, is_services = (_holds(each, Path(frame.file)) for each in (service.raft, service.code))
-    if is_rafts:
+    if is_rafts:  # one file or package may hold both
         return Layer.UNDECIDED if is_services else Layer.RAFT
     return Layer.SERVICE if is_services else None
 

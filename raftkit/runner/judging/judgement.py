@@ -1,4 +1,8 @@
-"""A verdict with its reason."""
+"""A verdict with its reason.
+
+Invariants: a judgement lacks a failure only if it is a pass. But a failure need not count against the implementation:
+it also says why a run was vacuous, not applicable, or an error of raftkit's. Only ``verdict.is_failure`` tells.
+"""
 
 from typing import NamedTuple
 

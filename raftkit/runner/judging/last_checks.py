@@ -1,4 +1,9 @@
-"""Judges a run in which all steps have ended, and no rule has been broken so far."""
+"""Judges a run in which all steps have ended, and no rule has been broken so far.
+
+Invariants: the oracles' last objections come first, so a broken rule fails even a run that is vacuous otherwise. A run
+that has tested nothing passes only where the course's own tester would pass it, and then gets a warning. The checks
+that kill the servers or start copies come last, and a debugged or checked run leaves them out.
+"""
 
 from dataclasses import replace
 
