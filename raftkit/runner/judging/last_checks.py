@@ -16,7 +16,7 @@ from raftkit.runner.judging.judgement import Judgement
 from raftkit.runner.judging.killed_calls import raising_starts, stuck_kill, stuck_start
 from raftkit.runner.purpose import ForCheck, ForDebugger
 from raftkit.runner.side_runs.first_leader_trial import is_fixed_leader, with_rival
-from raftkit.runner.side_runs.restarted_copy import RestartedCopy
+from raftkit.runner.side_runs.saved_disks import side_run_of
 from raftkit.runner.simulated_run import SimulatedRun
 from raftkit.suite import PARTS
 from raftkit.trace.conventions import Convention
@@ -48,7 +48,7 @@ def _accept_fixed_first_leader(run: SimulatedRun) -> None:
         return
     # A debugger would stop in the copies, and a checked run has passed already.
     skips_copies = isinstance(run.request.purpose, ForDebugger | ForCheck)
-    if skips_copies or is_fixed_leader(*facts.unelected_leader, run.test.servers, RestartedCopy(run)):
+    if skips_copies or is_fixed_leader(*facts.unelected_leader, run.test.servers, side_run_of(run)):
         facts.missing.clear()
 
 
@@ -72,7 +72,7 @@ def _failure_of_servers(run: SimulatedRun) -> Failure | None:
 
 def _broken_promise(run: SimulatedRun) -> Failure | None:
     """Return what clones show. They rest on the same conventions as the oracle of that rule."""
-    failure = run.promises.find_broken(run)
+    failure = run.promises.find_broken(lambda: side_run_of(run))
     if failure is None:
         return None
     oracle = "one_vote" if failure.kind == "VotedTwice" else "saved_first"
@@ -83,7 +83,7 @@ def _failure_of_first_leader(run: SimulatedRun) -> Failure | None:
     objections = run.oracle_runner.objections
     if objections.to_first_leader is None:
         return None
-    failure = with_rival(objections.to_first_leader, run.test.servers, RestartedCopy(run))
+    failure = with_rival(objections.to_first_leader, run.test.servers, side_run_of(run))
     if failure is not None:
         objections.on_confirmed(Convention.FIRST_LEADER_IS_ELECTED)
     return failure

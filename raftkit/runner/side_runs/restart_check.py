@@ -8,9 +8,8 @@ more, which begins behind what it had accepted: a follower that remembers its en
 """
 
 from collections import deque
-from functools import partial
+from collections.abc import Callable
 from itertools import islice
-from typing import TYPE_CHECKING
 
 import msgspec
 
@@ -23,9 +22,6 @@ from raftkit.runner.side_runs.vote_trial import Vote, find_forgotten_vote
 from raftkit.trace import RpcDelivered, RpcReplied
 from raftkit.trace.calls import Call
 from raftkit.trace.messages import AppendRequest
-
-if TYPE_CHECKING:
-    from raftkit.runner.simulated_run import SimulatedRun
 
 TRIED = 2
 """How many votes and how many successes: the last ones, which are the least like each other's."""
@@ -136,10 +132,8 @@ class Promises(TakesByKind):
                 del self._granted[key]
         self._granted.setdefault((vote.voter, vote.term), vote)
 
-    def find_broken(self, run: "SimulatedRun") -> Failure | None:
+    def find_broken(self, new_side_run: Callable[[], RestartedCopy]) -> Failure | None:
         """Return the failure of a server that has voted twice or, in a test with restarts, forgets a promise."""
-        new_side_run = partial(RestartedCopy, run)
-
         # Where members change, the copy may be no voter in its own configuration, and need not vote for itself.
         if self._record.configurations is None:
             for key, asked_ns in islice(self._record.doubtful_votes.items(), TRIED):

@@ -50,12 +50,17 @@ class SavedDisks(Instrument):
         return [] if disk is None else ask_for_votes(self._run, server, disk, requests)
 
 
+def side_run_of(run: SimulatedRun) -> RestartedCopy:
+    """Return a new side run for copies of a run's servers."""
+    return RestartedCopy(run.request, run.test, run.group, run.oracle_runner.record.reader)
+
+
 def ask_for_votes(run: SimulatedRun, server: int, disk: Disk, requests: Sequence[Numbers]) -> list[Any]:
     """Return the replies of a copy that starts from a disk, up to the first request that it does not answer."""
     ballot = run.promises.ballot
     if ballot is None or run.edition.is_app:  # an app's request is bytes on a connection
         return []
-    copy = RestartedCopy(run)
+    copy = side_run_of(run)
     sender = next(other for other in range(run.test.servers) if other != server)
 
     def main() -> None:
