@@ -3,6 +3,7 @@
 from raftkit.runner.instruments.app import AppInstrument
 from raftkit.runner.instruments.continuation import ContinuationInstrument
 from raftkit.runner.instruments.deadlock_watch import DeadlockWatch
+from raftkit.runner.instruments.debugging import DebuggerInstrument
 from raftkit.runner.instruments.event_limit import EventLimit
 from raftkit.runner.instruments.go_lab import GoLabInstrument
 from raftkit.runner.instruments.instrument import Instrument, Instruments
@@ -29,5 +30,5 @@ def choose_instruments(request: RunRequest, test: Test, lessons: Lessons, *given
         instruments.append(EventLimit(request.conditions.most_events))
     instruments += given
     if isinstance(request.purpose, ForDebugger):
-        instruments.append(request.purpose.debugger)
+        instruments.append(DebuggerInstrument(request.purpose))
     return Instruments(instruments)

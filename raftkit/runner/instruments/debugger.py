@@ -16,8 +16,6 @@ from typing import IO, Any, cast
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.errors import RaftkitError
 from raftkit.model import MS, SECOND, Result, seconds
-from raftkit.oracles import Record
-from raftkit.runner.instruments.instrument import Instrument
 from raftkit.runner.instruments.line_visits import LineStop, Visit, line_tracer
 from raftkit.simulator import Task
 from raftkit.support.paths import is_implementation_file
@@ -130,7 +128,7 @@ class DebuggedServers:
         return [(at_ns // self._clock_factor, task) for at_ns, task in timers]
 
 
-class TimeDebugger(Instrument):
+class TimeDebugger:
     """Stops a run where it was asked to.
 
     Args:
@@ -181,7 +179,7 @@ class TimeDebugger(Instrument):
             self._quits = self._starts_again = False
             self._breaks = replace(self._breaks, line=None)
 
-    def listen(self, group: RaftGroup, record: Record) -> None:
+    def attach(self, group: RaftGroup) -> None:
         """Learn what is debugged, once it has been built."""
         self._world, self._group = DebuggedServers(group.cluster.world), group
         self.visits.clear()  # those of a try that did not count
