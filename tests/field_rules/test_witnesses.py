@@ -17,6 +17,7 @@ from raftkit.field_rules.rules import logs, snapshots
 from raftkit.field_rules.witnesses.by_harm import harm_done
 from raftkit.model import Failure, OracleSet, Verdict
 from raftkit.oracles import ORACLES, Record
+from raftkit.runner.instruments import missed_saves
 from raftkit.runner.judging import oracle_runner
 from raftkit.runner.side_runs import saved_disks
 from raftkit.support.paths import impls_dir
@@ -78,7 +79,8 @@ def test_a_copy_clears_a_vote_that_was_saved_before_its_request():
 
 @slow
 def test_without_a_copy_only_a_plain_fact_fails_a_test(tmp_path, monkeypatch):
-    monkeypatch.setattr(saved_disks, "_replies", lambda *_: [])
+    for module in (saved_disks, missed_saves):
+        monkeypatch.setattr(module, "ask_for_votes", lambda *_: [])
     unclear = run_with_fields(SOUND / "saves_its_vote_ahead.py", "TestPersist12C", seed=4).result
     assert (unclear.verdict, [each.oracles for each in unclear.not_judged]) == (
         Verdict.PASSED,
