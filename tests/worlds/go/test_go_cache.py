@@ -13,10 +13,10 @@ from raftkit.worlds.go import (
     cache,
     cached,
     find_toolchain,
+    notes_file,
+    run_go,
 )
-from raftkit.worlds.go._cache import notes_file
 from raftkit.worlds.go._cache_size import MEASURED, MOST_PROGRAMS, SIZE_VARIABLE, trim_cache
-from raftkit.worlds.go._go_command import run_go
 
 
 @pytest.fixture
