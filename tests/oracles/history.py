@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from raftkit.model import Configuration, Quorum
-from raftkit.oracles import Configurations, JudgesAtEnd, Oracle, ReadsTheRecord
+from raftkit.oracles import Configurations, Oracle
 from raftkit.trace import (
     Applied,
     Event,
@@ -128,21 +128,20 @@ class History:
 def judge(oracle: Oracle, history: History) -> None:
     """Show an oracle what it reads of a history, and let it judge what is left."""
     show(oracle, history.events)
-    if isinstance(oracle, JudgesAtEnd):
-        oracle.at_end()
+    oracle.at_end()
 
 
 def show(oracle: Oracle, events: Iterable[Event]) -> None:
     """Show an oracle the events that it reads, each of them to its record first."""
-    record = oracle.record if isinstance(oracle, ReadsTheRecord) else None
+    record = oracle.record
     for event in events:
-        if record is not None and type(event) is TestBegan:
+        if type(event) is TestBegan:
             record.quorum = Quorum.of_size(event.servers)
-        if record is not None and type(event) in record.reads:
+        if type(event) in record.reads:
             record(event)
-        if record is not None and type(event) is TestBegan and event.voters:
+        if type(event) is TestBegan and event.voters:
             record.configurations = Configurations(record, Configuration(event.voters))
-        if record is not None and record.configurations and type(event) in record.configurations.reads:
+        if record.configurations and type(event) in record.configurations.reads:
             record.configurations(event)
         if type(event) in oracle.reads:
             oracle(event)

@@ -5,7 +5,7 @@ from history import show
 
 from raftkit.errors import RunFailed
 from raftkit.model import SECOND
-from raftkit.oracles import ChecksRetainedEntries, SnapshotsFreeMemory
+from raftkit.oracles import SnapshotsFreeMemory
 from raftkit.trace import (
     Applied,
     Event,
@@ -146,7 +146,6 @@ def test_a_leader_without_a_majority_may_have_a_long_tail():
 def test_entries_that_can_still_be_reached(service):
     """Three times as many as there may be, and a few more."""
     life = Life(service=service)
-    assert isinstance(life.oracle, ChecksRetainedEntries)
     life.save(0)
     life.grow(300)
     with pytest.raises(RunFailed) as caught:

@@ -4,7 +4,7 @@ import pytest
 from history import History, judge
 
 from raftkit.errors import RunFailed
-from raftkit.oracles import OF_MEMBERS, ORACLES, MayAbstain
+from raftkit.oracles import OF_MEMBERS, ORACLES
 from raftkit.trace import StateRead
 
 SECOND = 1_000_000_000
@@ -41,7 +41,7 @@ def test_no_oracle_takes_a_probe_for_evidence(probe, term):
         history.append(0, server, 2, prev=(1, 2), commit=1).apply(server, 1, "x")
     for name in ORACLES.keys() - OF_MEMBERS:
         judge(oracle := ORACLES[name](), history)
-        assert not (isinstance(oracle, MayAbstain) and oracle.gave_up), name
+        assert not oracle.gave_up, name
 
 
 def test_a_candidate_that_asks_itself_too_is_still_convicted_of_a_lost_term():

@@ -6,7 +6,7 @@ import pytest
 from history import show
 
 from raftkit.model import MS, SECOND, Remark
-from raftkit.oracles import ORACLES, Heartbeats, MakesRemarks
+from raftkit.oracles import ORACLES, Heartbeats
 from raftkit.trace import Event, FaultBegan, FaultEnded, NetworkChanged, RpcFailed, RpcReplied, RpcSent
 
 STEADY = {
@@ -137,4 +137,4 @@ def test_a_steady_leader_alarms_nobody(name):
     """None of the others either."""
     oracle = ORACLES[name]()
     show(oracle, beat(100))
-    assert not isinstance(oracle, MakesRemarks) or not oracle.remarks.made
+    assert not oracle.remarks.made

@@ -1,6 +1,6 @@
 """``nothing_runs_after_kill`` tells each kind of thread once."""
 
-from raftkit.oracles import NothingRunsAfterKill, Warns
+from raftkit.oracles import NothingRunsAfterKill
 from raftkit.trace import RanOn
 
 
@@ -11,7 +11,6 @@ def ran_on(server: int, thread: str, place: str) -> RanOn:
 
 def told(*events: RanOn) -> list[str]:
     oracle = NothingRunsAfterKill()
-    assert isinstance(oracle, Warns)
     for event in events:
         oracle(event)
     return oracle.warnings

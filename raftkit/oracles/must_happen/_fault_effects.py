@@ -1,10 +1,11 @@
 """Whether every nemesis has bitten: a fault that never had an effect has tested nothing."""
 
 from raftkit.model.slow_places import SLOWNESS
-from raftkit.trace import Event, FaultBegan, FaultBit
+from raftkit.oracles.shared.by_kind import TakesByKind
+from raftkit.trace import FaultBegan, FaultBit
 
 
-class FaultEffects:
+class FaultEffects(TakesByKind):
     """Watches a run for faults that have no effect.
 
     A nemesis is a place in a suite: of the faults that it brings, one must bite.
@@ -14,24 +15,23 @@ class FaultEffects:
         one_is_enough: Whether one that bites speaks for all, as in weather that chance has put together.
     """
 
-    reads = (FaultBegan, FaultBit)
-
     def __init__(self, announced: dict[int, tuple[str, str]], *, one_is_enough: bool = False) -> None:
         self._one_is_enough = one_is_enough
         self._waiting = dict(announced)
         self._bitten: set[int] = set()
         self._lines: dict[int, int] = {}
+        super().__init__({FaultBegan: self._on_began, FaultBit: self._on_bit})
 
-    def __call__(self, event: Event) -> None:
-        """Look at one event."""
-        if type(event) is FaultBegan and event.kind != SLOWNESS:  # no test is about that
+    def _on_began(self, event: FaultBegan) -> None:
+        if event.kind != SLOWNESS:  # no test is about that
             self._lines[event.fault] = event.line
             if event.line not in self._bitten:
                 self._waiting.setdefault(event.line, (event.kind, event.text))
-        elif type(event) is FaultBit:
-            line = self._lines[event.fault]
-            self._bitten.add(line)
-            self._waiting.pop(line, None)
+
+    def _on_bit(self, event: FaultBit) -> None:
+        line = self._lines[event.fault]
+        self._bitten.add(line)
+        self._waiting.pop(line, None)
 
     @property
     def toothless(self) -> list[tuple[int, str, str]]:

@@ -9,6 +9,7 @@ from collections import deque
 from collections.abc import Callable
 from typing import Any
 
+from raftkit.oracles.shared.by_kind import TakesByKind
 from raftkit.trace import Applied, Event, RpcReplied, RpcSent, Started
 
 MOST_KEPT = 1000
@@ -16,7 +17,7 @@ MOST_KEPT = 1000
 DEEPEST = 5
 
 
-class FetchingFollowers:
+class FetchingFollowers(TakesByKind):
     """Looks for the first applied command in the messages before it.
 
     Attributes:
@@ -24,17 +25,14 @@ class FetchingFollowers:
         on_done: Called when that is decided.
     """
 
-    reads = (RpcSent, RpcReplied, Started, Applied)
-
     def __init__(self) -> None:
         self.is_shown = False
-        self.on_done: Callable[[], None] = lambda: None
         self._requests: deque[Any] = deque(maxlen=MOST_KEPT)
         self._replies: deque[Any] = deque(maxlen=MOST_KEPT)
         self._accepted: set[tuple[int, int]] = set()  # servers and indexes
+        super().__init__(dict.fromkeys((RpcSent, RpcReplied, Started, Applied), self._on_event))
 
-    def __call__(self, event: Event) -> None:
-        """Look at one event."""
+    def _on_event(self, event: Event) -> None:
         if type(event) is RpcSent:
             self._requests.append(event.args)
         elif type(event) is RpcReplied:

@@ -10,6 +10,7 @@ from collections.abc import Callable, Container
 
 from raftkit.model import Quorum
 from raftkit.oracles.must_happen._run_state import RunState
+from raftkit.oracles.shared.by_kind import TakesByKind
 from raftkit.trace import (
     Applied,
     ChangeAnswered,
@@ -326,7 +327,7 @@ FACTS: dict[str, Fact] = {
 paragraph is for the reference."""
 
 
-class RequiredEvents:
+class RequiredEvents(TakesByKind):
     """Watches a run for the facts that a test must show.
 
     Attributes:
@@ -334,7 +335,7 @@ class RequiredEvents:
         on_done: Called when none is missing: no event means anything to it any more.
     """
 
-    reads = (
+    _KINDS = (
         ReadBegan, ReadEnded,
         StateRead, Started, Applied, Connected, Disconnected, FaultBegan, FaultEnded, ServerCreated,
         ServerCrashed, SnapshotTaken, SnapshotApplied, RpcSent, RpcDelivered, RpcReplied, RpcAnswered, RpcDelayed,
@@ -344,11 +345,10 @@ class RequiredEvents:
 
     def __init__(self, names: tuple[str, ...], quorum: Quorum, voters: tuple[int, ...] | None = None) -> None:
         self.missing = list(names)
-        self.on_done: Callable[[], None] = lambda: None
         self._history = RunState(quorum, voters)
+        super().__init__(dict.fromkeys(self._KINDS, self._on_event))
 
-    def __call__(self, event: Event) -> None:
-        """Look at one event."""
+    def _on_event(self, event: Event) -> None:
         self.missing = [name for name in self.missing if not FACTS[name](event, self._history)]
         if self.missing:
             self._history.note(event)

@@ -3,13 +3,12 @@
 Then a fault that is aimed at InstallSnapshot can never take effect, and no change to the Raft or the seed helps.
 """
 
-from collections.abc import Callable
-
+from raftkit.oracles.shared.by_kind import TakesByKind
 from raftkit.trace import Event, RpcSent, SnapshotApplied, SnapshotTaken
 from raftkit.trace.messages import MessageKind, kind_of
 
 
-class SnapshotRoute:
+class SnapshotRoute(TakesByKind):
     """Follows the snapshots, until an InstallSnapshot is sent.
 
     Attributes:
@@ -17,16 +16,13 @@ class SnapshotRoute:
         on_done: Called at the first InstallSnapshot.
     """
 
-    reads = (RpcSent, SnapshotTaken, SnapshotApplied)
-
     def __init__(self) -> None:
         self.avoids_install_snapshot = False
-        self.on_done: Callable[[], None] = lambda: None
         self._makers: dict[int, set[int]] = {}
         """By index, the servers whose services have taken a snapshot there."""
+        super().__init__(dict.fromkeys((RpcSent, SnapshotTaken, SnapshotApplied), self._on_event))
 
-    def __call__(self, event: Event) -> None:
-        """Look at one event."""
+    def _on_event(self, event: Event) -> None:
         if type(event) is SnapshotTaken:
             self._makers.setdefault(event.index, set()).add(event.server)
         elif type(event) is SnapshotApplied:

@@ -1,1 +1,1 @@
-"""What the rules share: what is known of a run's calls, how a breach is told, and what an oracle may offer."""
+"""What the rules share: what is known of a run's calls, how a breach is told, and their base class."""

@@ -7,7 +7,6 @@ own tests call its checks themselves, because they also know of old commands tha
 from typing import Any
 
 from raftkit.errors import RunFailed
-from raftkit.oracles.shared.unreadable_messages import MessageView
 from raftkit.support.text import short_repr
 from raftkit.trace import Applied, Event, Restored, ServerCrashed, SnapshotApplied
 
@@ -19,8 +18,6 @@ class AppliedInOrder:
         checks_order: False if a service can get to an index in a way that the trace does not show.
     """
 
-    judges_safety = True
-    needs: tuple[MessageView, ...] = ()
     reads = (Applied, SnapshotApplied, Restored, ServerCrashed)
 
     def __init__(self, *, checks_order: bool = True) -> None:

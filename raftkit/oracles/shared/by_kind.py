@@ -1,38 +1,24 @@
 """Listeners with a method for each kind of event: the trace calls that directly."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Any
 
-from raftkit.oracles.shared.event_names import unread
-from raftkit.trace import Event, RpcReplied, RpcSent
+from raftkit.trace import Event
 
 
 class TakesByKind:
-    """A listener with a method for each kind of event."""
-
-    def __init__(self, takers: dict[type[Event], Callable[[Any], Any]]) -> None:
-        self.takers = takers
-        self.reads = tuple(takers)
-
-    def __call__(self, event: Event) -> None:
-        """Look at one event."""
-        self.takers[type(event)](event)
-
-
-class GivesUp(TakesByKind):
-    """An oracle that stops judging after a message that it cannot read, to avoid a false alarm.
+    """A listener with a method for each kind of event.
 
     Attributes:
-        gave_up: What it gave up at; empty while it judges.
+        on_done: It calls this when no further event can matter to it, so that the trace saves those calls.
     """
 
-    def __init__(self, takers: dict[type[Event], Callable[[Any], None]]) -> None:
-        super().__init__(takers)
-        self.gave_up = ""
+    def __init__(self, takers: Mapping[type[Event], Callable[[Any], Any]]) -> None:
+        self.takers = takers
+        self.reads = tuple(takers)
         self.on_done: Callable[[], None] = lambda: None
 
-    def give_up(self, event: RpcSent | RpcReplied) -> None:
-        """Take no further event."""
-        self.gave_up = unread(event)
-        self.takers = dict.fromkeys(self.takers, lambda _: None)
-        self.on_done()
+    def __call__(self, event: Event) -> None:
+        """Look at one event, if it is of a kind that this listener reads."""
+        if taker := self.takers.get(type(event)):
+            taker(event)

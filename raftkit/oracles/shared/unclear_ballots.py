@@ -4,13 +4,14 @@ For example, a field ``type`` may mark a PreVote, so a request with it never cou
 it, no vote of the run is judged, and a pass must say so.
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from typing import Any
 
 from raftkit.model import NotJudged
+from raftkit.oracles.shared.by_kind import TakesByKind
 from raftkit.oracles.shared.name_hints import likely_keys, wrong_types
 from raftkit.oracles.shared.unreadable_messages import MessageView
-from raftkit.trace import Event, RpcSent, Started
+from raftkit.trace import RpcSent, Started
 from raftkit.trace.messages import (
     REQUEST_FIELDS,
     MessageKind,
@@ -23,14 +24,12 @@ from raftkit.trace.messages import (
 _LOG_END = ("last_log_index", "last_log_term")
 
 
-class UnclearBallots:
+class UnclearBallots(TakesByKind):
     """Follows the vote requests, until one is surely a ballot and names the end of its candidate's log.
 
     Args:
         needs: What each oracle has to see, by its name.
     """
-
-    reads = (RpcSent, Started)
 
     def __init__(self, needs: Mapping[str, tuple[MessageView, ...]]) -> None:
         self._oracles = tuple(name for name, views in needs.items() if MessageView.BALLOT in views)
@@ -38,14 +37,12 @@ class UnclearBallots:
         self._lacking: tuple[str, ...] | None = None  # in the last ballot; None before the first
         self._last_ballot: Any = None
         self._has_leader = self._has_entries = False
-        self.on_done: Callable[[], None] = lambda: None
+        super().__init__({RpcSent: self._on_sent, Started: self._on_started})
 
-    def __call__(self, event: Event) -> None:
-        """Look at one request or command."""
-        if type(event) is Started:
-            self._has_entries |= event.accepted
-            return
-        assert type(event) is RpcSent
+    def _on_started(self, event: Started) -> None:
+        self._has_entries |= event.accepted
+
+    def _on_sent(self, event: RpcSent) -> None:
         kind = kind_of(event.method)
         self._has_leader |= kind is MessageKind.APPEND_ENTRIES
         if kind is not MessageKind.REQUEST_VOTE:

@@ -3,13 +3,14 @@
 Unlike an unreadable AppendEntries, it casts no doubt on what the oracles conclude from the other messages.
 """
 
-from collections.abc import Callable, Collection
+from collections.abc import Collection
 
 from raftkit.model import NotJudged
+from raftkit.oracles.shared.by_kind import TakesByKind
 from raftkit.oracles.shared.name_hints import likely_keys
 from raftkit.oracles.shared.record import Record
 from raftkit.oracles.shared.unknown_messages import READERS_OF_ENTRIES
-from raftkit.trace import Event, RpcSent
+from raftkit.trace import RpcSent
 from raftkit.trace.messages import REQUEST_FIELDS, MessageKind, key_of, kind_of, number, unplaced_payload
 
 _OF_MEMBERS = ("one_change", "members_from_log")
@@ -31,10 +32,8 @@ _READERS = {
 """The oracles that conclude less without each field."""
 
 
-class UnreadableSnapshots:
+class UnreadableSnapshots(TakesByKind):
     """Follows the requests, until each field of InstallSnapshot that one of the ``oracles`` needs has been read."""
-
-    reads = (RpcSent,)
 
     def __init__(self, oracles: Collection[str]) -> None:
         self._oracles = oracles
@@ -42,11 +41,9 @@ class UnreadableSnapshots:
             name for name, readers in _READERS.items() if any(each in oracles for each in readers)
         ]
         self._last: RpcSent | None = None
-        self.on_done: Callable[[], None] = lambda: None
+        super().__init__({RpcSent: self._on_sent})
 
-    def __call__(self, event: Event) -> None:
-        """Look at one request."""
-        assert type(event) is RpcSent
+    def _on_sent(self, event: RpcSent) -> None:
         if kind_of(event.method) is not MessageKind.INSTALL_SNAPSHOT:
             return
         self._last = event
@@ -72,20 +69,16 @@ class UnreadableSnapshots:
         return (skipped,)
 
 
-class UnplacedPayloads:
+class UnplacedPayloads(TakesByKind):
     """Follows the requests, until an AppendEntries has data that raftkit cannot place."""
-
-    reads = (RpcSent,)
 
     def __init__(self, oracles: Collection[str], record: Record) -> None:
         self._oracles = tuple(name for name in oracles if name in READERS_OF_ENTRIES)
         self._record = record
         self._key: object = None
-        self.on_done: Callable[[], None] = lambda: None
+        super().__init__({RpcSent: self._on_sent})
 
-    def __call__(self, event: Event) -> None:
-        """Look at one request."""
-        assert type(event) is RpcSent
+    def _on_sent(self, event: RpcSent) -> None:
         call = self._record.calls[event.call]
         if call.may_bring_data and call.is_append:
             self._key = unplaced_payload(event.args)
