@@ -6,7 +6,6 @@ RaftkitError
 ├── MachineFault     a full disk, a lack of memory: says nothing about the implementation
 ├── NoIsolation      the code must be isolated, and this machine cannot do that
 ├── RunFailed        a test ran, and something broke: carries a verdict and a Failure
-├── NotRepeatable    two runs of one seed differ
 └── KernelBug        ours: says what can no longer be trusted
 """
 
@@ -196,10 +195,6 @@ class RunFailed(RaftkitError):
             evidence=evidence,
         )
         return cls(failure, verdict, unless=unless)
-
-
-class NotRepeatable(RaftkitError):
-    """Two runs of one seed gave different traces."""
 
 
 class KernelBug(RaftkitError):

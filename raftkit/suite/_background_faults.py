@@ -10,7 +10,7 @@ from raftkit.suite._context import Context
 from raftkit.suite._field_types import ExpressionSpec, Reader, WordSpec
 from raftkit.suite._mistakes import read_each
 from raftkit.suite._step import STEPS, read_step
-from raftkit.suite._yaml_nodes import Mapping, Scalar, Sequence, YamlNode, describe
+from raftkit.suite._yaml_nodes import Mapping, Scalar, YamlNode, items_of
 from raftkit.suite.expressions import DURATION, Expression, Scope, ServerNumber, ValueKind
 from raftkit.suite.steps import FaultStep
 
@@ -90,12 +90,8 @@ class BackgroundFault(msgspec.Struct, frozen=True, kw_only=True):
 
 def read_plagues(node: YamlNode, reader: Reader) -> tuple[BackgroundFault, ...]:
     """Read the list under ``background:``."""
-    if not isinstance(node, Sequence) or not node.items:
-        raise node.place.error(
-            f"expected a list of faults, found {describe(node)}",
-            advice="- {partition: {shape: halves, for: 1s}, pause: 1s..3s}",
-        )
-    return read_each(node.items, lambda item: _read(item, reader))
+    faults = items_of(node, "a list of faults", "- {partition: {shape: halves, for: 1s}, pause: 1s..3s}")
+    return read_each(faults, lambda item: _read(item, reader))
 
 
 def _read(node: YamlNode, reader: Reader) -> BackgroundFault:

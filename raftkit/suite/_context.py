@@ -237,6 +237,15 @@ class Context:
         finally:
             self.path = outer
 
+    def run_round(self, steps: "Sequence[Step]", number: int) -> None:
+        """Run the steps of a repetition once; rounds count from 1."""
+        outer = self.rounds
+        self.rounds = (*outer, number)
+        try:
+            self.run(steps)
+        finally:
+            self.rounds = outer
+
     def _run_one(self, step: "Step") -> None:
         run = self.run_state
         run.steps_run += 1
@@ -290,9 +299,7 @@ class Context:
 
     def task_of_its_own(self) -> "Context":
         """Give a task that runs beside this one its own variables, lists shared."""
-        context = Context(self.run_state, dict(self.variables))
-        context.path, context.rounds, context.rng = self.path, self.rounds, self.rng
-        return context
+        return self.with_parameters(dict(self.variables))
 
     def with_parameters(self, parameters: dict[str, Value]) -> "Context":
         """Give shared steps their parameters and nothing else."""

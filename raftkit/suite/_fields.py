@@ -10,10 +10,10 @@ from raftkit.suite._mistakes import Mistakes, read_each
 from raftkit.suite._yaml_nodes import (
     Mapping,
     Scalar,
-    Sequence,
     SourceLocation,
     YamlNode,
     describe,
+    items_of,
     suggest_field,
 )
 from raftkit.suite.expressions import Expression, Scope, ValueKind, ValueType
@@ -29,9 +29,9 @@ class GroupSpec(Spec):
     def read(self, node: YamlNode, reader: Reader) -> Any:
         if not self.many:
             return read_fields(self.of, node, reader)
-        if not isinstance(node, Sequence) or not node.items:
-            raise node.place.error(f"expected a list of mappings, found {describe(node)}")
-        return read_each(node.items, lambda item: read_fields(self.of, item, reader))
+        return read_each(
+            items_of(node, "a list of mappings"), lambda item: read_fields(self.of, item, reader)
+        )
 
     def schema(self) -> Schema:
         one = object_schema(self.of)
@@ -56,20 +56,16 @@ class Fielded:
 
 def value(want: ValueType, doc: str, *, default: str | None = None, optional: bool = False) -> Any:
     """Declare a field that holds an expression; ``default`` is written as in YAML."""
-    return _declare(ExpressionSpec(doc=doc, want=want, default=default), optional)
+    return declared(ExpressionSpec(doc=doc, want=want, default=default), optional=optional)
 
 
 def saves(kind: ValueKind, doc: str, *, required: bool = False) -> Any:
     """Declare a field that names a variable to save into."""
-    return _declare(SavedSpec(doc=doc, kind=kind), not required)
+    return declared(SavedSpec(doc=doc, kind=kind), optional=not required)
 
 
 def declared(spec: Spec, *, optional: bool = False) -> Any:
     """Declare a field by its spec."""
-    return _declare(spec, optional)
-
-
-def _declare(spec: Spec, optional: bool) -> Any:
     metadata = {"spec": spec}
     return field(default=None, metadata=metadata) if optional else field(metadata=metadata)
 
@@ -127,11 +123,8 @@ def build(
 
 
 def _missing(place: SourceLocation, name: str, spec: Spec, owner: str) -> SuiteError:
-    of_owner = f"`{owner}` is missing" if owner else "this field is missing:"
-    return place.error(
-        f"{of_owner} its field `{name}`" if owner else f"{of_owner} `{name}`",
-        advice=f"{name}: {spec.takes()}",
-    )
+    lacks = f"`{owner}` is missing its field" if owner else "this field is missing:"
+    return place.error(f"{lacks} `{name}`", advice=f"{name}: {spec.takes()}")
 
 
 def check_expressions(of: Fielded, scope: Scope) -> None:

@@ -3,7 +3,6 @@
 from collections.abc import Iterable
 
 from raftkit.oracles import FACTS, ORACLES, describe_oracle, explain_fact
-from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._field_types import (
     AssignmentsSpec,
     ExpressionSpec,
@@ -22,8 +21,6 @@ from raftkit.suite.expressions import _value_types as types
 from raftkit.suite.steps._excusable_step import UNLESS
 from raftkit.suite.steps._fault_step import FaultStep
 from raftkit.suite.steps.message_faults import AimedStep
-
-assert _steps
 
 BEGIN = "<!-- reference: made by `python -m raftkit.suite`; do not edit below -->\n"
 END = "<!-- end of reference -->\n"

@@ -42,6 +42,8 @@ from raftkit.suite._yaml_nodes import (
     Sequence,
     YamlNode,
     describe,
+    items_of,
+    number_text,
     parse_document,
     read_bytes,
     split_mapping,
@@ -312,11 +314,9 @@ class _SuiteReader:
 
     def readable_steps(self, node: YamlNode, mistakes: Mistakes) -> tuple[Step, ...]:
         """Read a list of steps, and note those that are wrong."""
-        if not isinstance(node, Sequence) or not node.items:
-            raise node.place.error(
-                f"expected a list with at least one step, found {describe(node)}",
-                advice="write each step on its own line: `- check_one_leader`",
-            )
+        items = items_of(
+            node, "a list with at least one step", "write each step on its own line: `- check_one_leader`"
+        )
         if self.depth > MAX_NESTING:
             raise node.place.error(
                 f"steps are nested more than {MAX_NESTING} levels deep; shared steps count, too"
@@ -324,7 +324,7 @@ class _SuiteReader:
         steps = []
         self.depth += 1
         try:
-            for item in node.items:
+            for item in items:
                 with mistakes.noted():
                     steps.append(read_step(item, self))
         finally:
@@ -394,21 +394,15 @@ def _matching(node: YamlNode, pattern: re.Pattern[str], what: str) -> str:
 
 
 def _servers(node: YamlNode) -> int:
-    if not isinstance(node, Scalar) or node.quoted or not re.fullmatch(r"\d{1,9}", node.text, re.ASCII):
-        raise node.place.error(f"expected a number of servers, found {describe(node)}")
-    servers = int(node.text)
+    servers = int(number_text(node, "a number of servers"))
     if not 1 <= servers <= MAX_SERVERS:
         raise node.place.error(f"a cluster of {servers} servers: 1 to {MAX_SERVERS} are allowed")
     return servers
 
 
 def _voters(node: YamlNode, servers: int) -> tuple[int, ...]:
-    if not isinstance(node, Sequence) or not node.items:
-        raise node.place.error(
-            f"expected a list of servers, found {describe(node)}", advice="voters: [0, 1, 2]"
-        )
     voters: list[int] = []
-    for item in node.items:
+    for item in items_of(node, "a list of servers", "voters: [0, 1, 2]"):
         if (voter := _whole_number(item)) >= servers:
             raise item.place.error(f"there is no server {voter}: the servers are 0 to {servers - 1}")
         if voter in voters:
@@ -457,31 +451,20 @@ def _check_members_steps(steps: tuple[Step, ...], values: dict[str, Any]) -> Non
 
 
 def _cost(node: YamlNode) -> float:
-    if (
-        not isinstance(node, Scalar)
-        or node.quoted
-        or not re.fullmatch(r"\d{1,9}(\.\d{1,9})?", node.text, re.ASCII)
-    ):
-        raise node.place.error(f"expected a cost such as 4 or 0.5, found {describe(node)}")
-    cost = float(node.text)
+    written = number_text(node, "a cost such as 4 or 0.5", r"\d{1,9}(\.\d{1,9})?")
+    cost = float(written)
     if not 0 < cost <= MAX_COST:
-        raise node.place.error(f"a cost of {node.text}: it must be above 0, and at most {MAX_COST:g}")
+        raise node.place.error(f"a cost of {written}: it must be above 0, and at most {MAX_COST:g}")
     return cost
 
 
 def _whole_number(node: YamlNode) -> int:
-    if not isinstance(node, Scalar) or node.quoted or not re.fullmatch(r"\d{1,9}", node.text, re.ASCII):
-        raise node.place.error(f"expected a whole number, such as 100, found {describe(node)}")
-    return int(node.text)
+    return int(number_text(node, "a whole number, such as 100"))
 
 
 def read_schedule(node: YamlNode) -> int:
     """Read a simulator version: of this release, or of any other."""
-    if not isinstance(node, Scalar) or node.quoted or not re.fullmatch(r"[1-9]\d{0,8}", node.text, re.ASCII):
-        raise node.place.error(
-            f"expected a simulator version, such as {SIMULATOR_VERSION}, found {describe(node)}"
-        )
-    return int(node.text)
+    return int(number_text(node, f"a simulator version, such as {SIMULATOR_VERSION}", r"[1-9]\d{0,8}"))
 
 
 _SUITE_FIELDS = ("part", "title", "shared", "tests", "slow_places", "other_sizes", "editions")

@@ -8,7 +8,12 @@ import msgspec
 from raftkit.suite._mistakes import read_each
 from raftkit.suite._model import Test
 from raftkit.suite._step import Step, check_steps
-from raftkit.suite._yaml_nodes import Sequence, SourceLocation, YamlNode, describe, split_mapping
+from raftkit.suite._yaml_nodes import (
+    SourceLocation,
+    YamlNode,
+    items_of,
+    split_mapping,
+)
 from raftkit.suite.expressions import Budget, Scope
 
 
@@ -28,12 +33,8 @@ def read_other_sizes(
 ) -> OtherSizes:
     """Read the entry of a test, which may have mistakes itself."""
     fields = split_mapping(node, ("servers", "steps"), f"the other sizes of `{test}`", required=("servers",))
-    listed = fields["servers"]
-    if not isinstance(listed, Sequence) or not listed.items:
-        raise listed.place.error(
-            f"expected a list of numbers, found {describe(listed)}", advice="servers: [5, 7]"
-        )
-    sizes = frozenset(read_each(listed.items, read_size))
+    listed = items_of(fields["servers"], "a list of numbers", "servers: [5, 7]")
+    sizes = frozenset(read_each(listed, read_size))
     return OtherSizes(sizes, read_steps(fields["steps"]) if "steps" in fields else (), node.place)
 
 

@@ -1,6 +1,6 @@
 """The field ``seeds`` of a test: its *pinned* seeds, which run beside those that a command picks at random."""
 
-from raftkit.suite._yaml_nodes import Scalar, Sequence, YamlNode, describe
+from raftkit.suite._yaml_nodes import Scalar, YamlNode, describe, items_of
 from raftkit.support.option_values import SEED_BOUND, parse_seed
 
 MAX_PINNED_SEEDS = 100
@@ -9,12 +9,11 @@ MAX_PINNED_SEEDS = 100
 
 def read_seeds(node: YamlNode) -> tuple[int, ...]:
     """Read a list such as ``[7, 19]``."""
-    if not isinstance(node, Sequence) or not node.items:
-        raise node.place.error(f"expected a list of seeds, found {describe(node)}", advice="seeds: [7, 19]")
-    if len(node.items) > MAX_PINNED_SEEDS:
-        raise node.place.error(f"{len(node.items)} seeds: at most {MAX_PINNED_SEEDS} are allowed in a test")
+    items = items_of(node, "a list of seeds", "seeds: [7, 19]")
+    if len(items) > MAX_PINNED_SEEDS:
+        raise node.place.error(f"{len(items)} seeds: at most {MAX_PINNED_SEEDS} are allowed in a test")
     seeds: list[int] = []
-    for item in node.items:
+    for item in items:
         seed = _read_seed(item)
         if seed in seeds:
             raise item.place.error(f"seed {seed} is in this list twice")

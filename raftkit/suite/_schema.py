@@ -10,7 +10,6 @@ from typing import Any, get_args
 from raftkit.model import NEEDS, TIMEOUT_LENGTHS
 from raftkit.model.metrics import METRICS
 from raftkit.oracles import FACTS, ORACLES, describe_oracle, explain_fact
-from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import AT, PAUSE
 from raftkit.suite._draw import MAX_VALUES
 from raftkit.suite._field_types import MAX_TEXT, Schema
@@ -22,8 +21,6 @@ from raftkit.suite._service_tests import MAX_CLERKS
 from raftkit.suite._step import STEPS, Step, sentence
 from raftkit.suite.steps import FaultStep
 from raftkit.support.option_values import SEED_BOUND
-
-assert _steps
 
 SCHEMA = "https://json-schema.org/draft/2020-12/schema"
 _TEXT: Schema = {"type": "string", "minLength": 1, "maxLength": MAX_TEXT}

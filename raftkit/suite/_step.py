@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from dataclasses import dataclass
 from enum import Flag, auto
-from typing import ClassVar, TypeVar
+from typing import ClassVar, TypeVar, dataclass_transform
 
 import msgspec
 
@@ -85,19 +85,30 @@ class Block(msgspec.Struct, frozen=True):
     label: str = ""
 
 
+class BodyStep(Step):
+    """A step with one list of steps inside. It declares that field itself, in the place where it is documented."""
+
+    steps: tuple[Step, ...]
+
+    def blocks(self) -> tuple[Block, ...]:
+        return (Block(self.steps),)
+
+
 STEPS: dict[str, type[Step]] = {}
 """Every step by its name in YAML, in the order of the reference."""
 
 _S = TypeVar("_S", bound=type[Step])
 
 
+@dataclass_transform(frozen_default=True, kw_only_default=True)
 def step(
     name: str, *, main: str = "", beside: bool = False, traits: StepTrait = StepTrait.NONE
 ) -> Callable[[_S], _S]:
-    """Register a step under its name in YAML."""
+    """Make a class a frozen dataclass, and register it as the step with this name in YAML."""
 
     def register(cls: _S) -> _S:
         assert name not in STEPS, name
+        dataclass(frozen=True, kw_only=True)(cls)
         cls.name, cls.main, cls.beside, cls.traits = name, main, beside, traits
         STEPS[name] = cls
         return cls

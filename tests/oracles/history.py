@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from raftkit.model import Configuration, Quorum
-from raftkit.oracles import Configurations, Oracle
+from raftkit.oracles import Configurations, Oracle, Record, TakesByKind
 from raftkit.trace import (
     Applied,
     Event,
@@ -131,9 +131,9 @@ def judge(oracle: Oracle, history: History) -> None:
     oracle.at_end()
 
 
-def show(oracle: Oracle, events: Iterable[Event]) -> None:
+def show(oracle: TakesByKind, events: Iterable[Event]) -> None:
     """Show an oracle the events that it reads, each of them to its record first."""
-    record = oracle.record
+    record = oracle.record if isinstance(oracle, Oracle) else Record()
     for event in events:
         if type(event) is TestBegan:
             record.quorum = Quorum.of_size(event.servers)

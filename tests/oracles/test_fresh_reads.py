@@ -19,7 +19,7 @@ def read(index: int | None, *, is_excused: bool = False) -> History:
 def test_a_refusal_and_every_index_from_the_last_applied_one_are_right(index):
     oracle = FreshReads()
     judge(oracle, read(index))
-    assert oracle.warnings == []
+    assert not oracle.warnings
 
 
 def test_a_lower_index_is_stale():

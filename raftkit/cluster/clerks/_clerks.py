@@ -6,14 +6,10 @@ from random import Random
 from raftkit.cluster import Cluster, ClusterTask
 from raftkit.cluster.clerks._calls import CallKind, Calls
 from raftkit.cluster.clerks._every_server import GetState, ServerTour
-from raftkit.cluster.clerks._failures import (
-    never_returned,
-    not_linearizable,
-    snapshot_too_large,
-    state_too_large,
-)
+from raftkit.cluster.clerks._failures import never_returned, not_linearizable
 from raftkit.cluster.clients import search_history
 from raftkit.contract import DataModel
+from raftkit.errors import RunFailed
 from raftkit.linearizability import Register, check_versions
 from raftkit.model import MS, SECOND
 from raftkit.simulator import random_stream
@@ -167,7 +163,23 @@ class Clerks:
         until_ns = cluster.now_ns + TRIM_NS
         while limit > 0 and cluster.largest_saved_state() > STATE_FACTOR * limit:
             if cluster.now_ns >= until_ns:
-                raise state_too_large(*largest(0), limit, STATE_FACTOR, TRIM_NS)
+                server, size = largest(0)
+                most = f"at most {STATE_FACTOR * limit:,}"
+                raise RunFailed.of(
+                    "ServiceStateTooLarge",
+                    f"server {server} has saved {size:,} bytes of Raft state, but {most} are allowed",
+                    expected=f"{most} bytes: the service takes a snapshot when the state nears the limit",
+                    observed=f"{size:,} bytes, {TRIM_NS // SECOND} s after the last call has returned",
+                    servers=[server],
+                )
             cluster.sleep(LOOK_NS)
         if snapshot_bytes is not None and largest(1)[1] > snapshot_bytes:
-            raise snapshot_too_large(*largest(1), snapshot_bytes)
+            # The snapshot holds more than the keys and one record for each clerk.
+            server, size = largest(1)
+            raise RunFailed.of(
+                "SnapshotTooLarge",
+                f"server {server} has saved a snapshot of {size:,} bytes, but the limit is {snapshot_bytes:,}",
+                expected=f"at most {snapshot_bytes:,} bytes for the few short keys and values of this test",
+                observed=f"{size:,} bytes",
+                servers=[server],
+            )

@@ -33,25 +33,3 @@ def never_returned(history: Sequence[Operation], numbers: list[int], now_ns: int
         f"{pluralize(len(since), 'other call') if since else 'no other call'} returned",
         evidence=Evidence(operations=tuple(numbers)),
     )
-
-
-def state_too_large(server: int, size: int, limit: int, factor: int, waited_ns: int) -> RunFailed:
-    """A log is not trimmed."""
-    return RunFailed.of(
-        "ServiceStateTooLarge",
-        f"server {server} has saved {size:,} bytes of Raft state, but at most {factor * limit:,} are allowed",
-        expected=f"at most {factor * limit:,} bytes: the service takes a snapshot when the state nears the limit",
-        observed=f"{size:,} bytes, {waited_ns // SECOND} s after the last call has returned",
-        servers=[server],
-    )
-
-
-def snapshot_too_large(server: int, size: int, bound: int) -> RunFailed:
-    """A snapshot holds more than the keys and one record for each clerk."""
-    return RunFailed.of(
-        "SnapshotTooLarge",
-        f"server {server} has saved a snapshot of {size:,} bytes, but the limit is {bound:,}",
-        expected=f"at most {bound:,} bytes for the few short keys and values of this test",
-        observed=f"{size:,} bytes",
-        servers=[server],
-    )

@@ -5,6 +5,6 @@ ask one server after another, retry, and give up; all that they do is in the tra
 """
 
 from raftkit.cluster.clients._state_machine import ClientRequest
-from raftkit.cluster.clients._workload import Workload, WorkloadOptions, history_failure, search_history
+from raftkit.cluster.clients._workload import Workload, history_failure, search_history
 
-__all__ = ["ClientRequest", "Workload", "WorkloadOptions", "history_failure", "search_history"]
+__all__ = ["ClientRequest", "Workload", "history_failure", "search_history"]

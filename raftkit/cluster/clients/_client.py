@@ -3,14 +3,14 @@
 Its requests go through the router, which hands each to one server and waits for the answer.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from random import Random
 from typing import Any
 
 from raftkit.cluster import Cluster
-from raftkit.cluster.clients._state_machine import ClientRequest, Replicas
+from raftkit.cluster.clients._state_machine import ClientRequest, Replica
 from raftkit.cluster.raft_group import RaftGroup
-from raftkit.linearizability import Kind, Outcome, Result
+from raftkit.linearizability import Kind, Model, Outcome, Result
 from raftkit.model import MS
 from raftkit.simulator import Task
 from raftkit.trace import OperationCalled, OperationReturned
@@ -27,39 +27,47 @@ PAUSE_MS = (10, 40)
 
 
 class RequestRouter:
-    """Wakes each waiting client when the replica of its server has the answer."""
+    """Wakes each waiting client when the replica of its server has the answer.
 
-    def __init__(self, cluster: Cluster, replicas: Replicas) -> None:
+    Attributes:
+        replicas: One for each server. A server that restarts or takes a snapshot gets a new one from its log.
+    """
+
+    def __init__(self, cluster: Cluster, model: Model[Any], requests: Mapping[str, ClientRequest]) -> None:
         self._cluster = cluster
-        self._replicas = replicas
+        self._model = model
+        self._requests = requests
+        self.replicas: dict[int, Replica] = {}
         self._waiting: dict[int, tuple[int, ClientRequest, Task]] = {}
 
     def begin(self, server: int, commands: list[Any]) -> None:
         """A server's log begins anew: :class:`raftkit.cluster.raft_group.ApplyObserver`."""
-        self._replicas.begin(server, commands)
+        replica = self.replicas[server] = Replica(self._model, self._requests)
+        for command in commands:
+            replica.apply(command)
         self._wake(server)
 
     def apply(self, server: int, command: Any) -> None:
         """A server's log has another command: :class:`raftkit.cluster.raft_group.ApplyObserver`."""
-        self._replicas.apply(server, command)
+        self.replicas[server].apply(command)
         self._wake(server)
 
     def wait(self, server: int, request: ClientRequest, patience_ns: int) -> tuple[Result] | None:
         """Wait for the answer of a server's replica, and no longer than that."""
         kernel = self._cluster.kernel
-        answer = self._replicas.at(server).answer(request)
+        answer = self.replicas[server].answer(request)
         if answer is None:
             task = kernel.current
             assert task is not None
             self._waiting[request.client] = (server, request, task)
             kernel.park(f"the answer to {request.command!r}", patience_ns)
             self._waiting.pop(request.client, None)
-            answer = self._replicas.at(server).answer(request)
+            answer = self.replicas[server].answer(request)
         return answer
 
     def _wake(self, server: int) -> None:
         for place, request, task in list(self._waiting.values()):
-            if place == server and self._replicas.at(server).answer(request) is not None:
+            if place == server and self.replicas[server].answer(request) is not None:
                 self._cluster.kernel.wake(task)
 
 
@@ -67,8 +75,7 @@ class Client:
     """Asks any member that runs, even one that is cut off from its peers: a client cannot know that.
 
     Args:
-        replicas: Where gets look, when they do not go through the log; None when they do.
-        by_read_index: Whether such gets ask ``read_index`` first, and not only whether the server leads.
+        by_read_index: Whether gets bypass the log: they ask ``read_index``, and then look at the replica.
     """
 
     def __init__(
@@ -76,7 +83,6 @@ class Client:
         number: int,
         group: RaftGroup,
         router: RequestRouter,
-        replicas: Replicas | None,
         rng: Random,
         *,
         by_read_index: bool = False,
@@ -86,7 +92,6 @@ class Client:
         self._cluster = group.cluster
         self._members = group.quorum.members
         self._router = router
-        self._replicas = replicas
         self._rng = rng
         self._by_read_index = by_read_index
         self._server = self._any_member()
@@ -117,8 +122,8 @@ class Client:
         refusals = 0
         while self._cluster.now_ns < until_ns:
             is_get = request.action.kind is Kind.GET
-            if is_get and self._replicas is not None and self._may_look():
-                return Outcome.OK, self._replicas.at(self._server).look(request.action)
+            if is_get and self._may_look():
+                return Outcome.OK, self._router.replicas[self._server].look(request.action)
             accepted = False if is_get and self._trusts_read_index() else self._offer(request)
             perhaps = perhaps or accepted is not False
             if accepted:
@@ -146,11 +151,10 @@ class Client:
         return self._by_read_index and not self._cluster.breaks_drift_bound
 
     def _may_look(self) -> bool:
-        if self._by_read_index:
-            patience_ns = self._rng.randint(*ATTEMPT_MS) * MS
-            return self._group.reads.may_look(self._server, patience_ns) and self._trusts_read_index()
-        state = self._group.get_state(self._server)
-        return state is not None and state[1]
+        if not self._by_read_index:
+            return False
+        patience_ns = self._rng.randint(*ATTEMPT_MS) * MS
+        return self._group.reads.may_look(self._server, patience_ns) and self._trusts_read_index()
 
     def _pause(self) -> None:
         self._cluster.sleep(self._rng.randint(*PAUSE_MS) * MS)

@@ -1,7 +1,6 @@
 """The service: a state machine above each server, which does what the commands in the server's log ask for."""
 
-from collections.abc import Mapping, Sequence
-from functools import partial
+from collections.abc import Mapping
 from typing import Any
 
 import msgspec
@@ -27,20 +26,18 @@ class Replica:
 
     Args:
         requests: Every request by its command. Other commands are passed over: steps of a suite write to the log, too.
-        sessions: Whether a request that comes a second time is recognised, and not carried out again.
     """
 
-    def __init__(self, model: Model[Any], requests: Mapping[str, ClientRequest], *, sessions: bool) -> None:
+    def __init__(self, model: Model[Any], requests: Mapping[str, ClientRequest]) -> None:
         self._model = model
         self._requests = requests
-        self._sessions = sessions
         self._states: dict[str, Any] = {}
         self._answers: dict[int, tuple[int, Result]] = {}
 
     def apply(self, command: Any) -> None:
         """Take the next command of the log."""
         request = self._requests.get(command) if isinstance(command, str) else None
-        if request is None or (self._sessions and self._is_old(request)):
+        if request is None or self._is_old(request):
             return
         key = request.action.key
         state, result = self._model.step(self._states.get(key, self._model.initial), request.action)
@@ -58,26 +55,5 @@ class Replica:
         return self._model.step(state, action)[1]
 
     def _is_old(self, request: ClientRequest) -> bool:
+        """Whether a request comes a second time. Then it is not carried out again."""
         return request.number <= self._answers.get(request.client, (0, None))[0]
-
-
-class Replicas:
-    """One replica for each server. A server that restarts or takes a snapshot gets a new one from its log."""
-
-    def __init__(self, model: Model[Any], requests: Mapping[str, ClientRequest], *, sessions: bool) -> None:
-        self._new = partial(Replica, model, requests, sessions=sessions)
-        self._at: dict[int, Replica] = {}
-
-    def at(self, server: int) -> Replica:
-        """Give the replica above a server."""
-        return self._at[server]
-
-    def begin(self, server: int, commands: Sequence[Any]) -> None:
-        """Take a log from its beginning."""
-        self._at[server] = replica = self._new()
-        for command in commands:
-            replica.apply(command)
-
-    def apply(self, server: int, command: Any) -> None:
-        """Take the next command of a server's log."""
-        self._at[server].apply(command)

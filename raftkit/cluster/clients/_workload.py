@@ -3,12 +3,9 @@
 from functools import partial
 from typing import Any
 
-import msgspec
-
 from raftkit.cluster import ClusterTask
 from raftkit.cluster.clients._client import Client, RequestRouter
 from raftkit.cluster.clients._request_generator import RequestGenerator
-from raftkit.cluster.clients._state_machine import Replicas
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.errors import RunFailed
 from raftkit.linearizability import (
@@ -29,27 +26,13 @@ from raftkit.model import Failure, Verdict
 from raftkit.simulator import random_stream
 
 
-class WorkloadOptions(msgspec.Struct, frozen=True, kw_only=True):
-    """Corners that the service may cut, to see that this is noticed; a suite cannot.
-
-    Attributes:
-        sessions: Whether a request that was retried is carried out only once.
-        reads_through_log: Whether a get is answered behind all that the log holds before it, and not from what the
-            replica of a self-declared leader has at the moment.
-    """
-
-    sessions: bool = True
-    reads_through_log: bool = True
-
-
 class Workload:
     """Clients of one test."""
 
-    def __init__(self, group: RaftGroup, seed: str, options: WorkloadOptions | None = None) -> None:
+    def __init__(self, group: RaftGroup, seed: str) -> None:
         self._group = group
         self._cluster = group.cluster
         self._seed = seed
-        self._options = options or WorkloadOptions()
         self._tasks: list[ClusterTask] = []
         self._model = ""
         self._is_stopping = False
@@ -65,14 +48,12 @@ class Workload:
         assert not self.has_begun
         self._model = model
         requests = RequestGenerator(MODELS[model], keys)
-        replicas = Replicas(MODELS[model], requests.by_command, sessions=self._options.sessions)
-        router = RequestRouter(self._cluster, replicas)
+        router = RequestRouter(self._cluster, MODELS[model], requests.by_command)
         self._group.follow(router)
         self._cluster.trace.subscribe(self._recorder, *self._recorder.reads)
-        past_the_log = None if self._options.reads_through_log and not by_read_index else replicas
         for number in range(clients):
             rng = random_stream(f"{self._seed}/workload/client {number}")
-            client = Client(number, self._group, router, past_the_log, rng, by_read_index=by_read_index)
+            client = Client(number, self._group, router, rng, by_read_index=by_read_index)
             work = partial(client.work, lambda: self._is_stopping, partial(requests.draw, rng=rng))
             self._tasks.append(self._cluster.spawn(work, name=f"client {number}"))
 

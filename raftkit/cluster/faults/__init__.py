@@ -9,13 +9,11 @@ places of the step ``crash_at_each_operation``.
 """
 
 from raftkit.cluster.faults._each_operation import CrashAfterEachSave, CrashAtEachOperation
-from raftkit.cluster.faults._fault import Fault, OnEffect
+from raftkit.cluster.faults._fault import Fault
 from raftkit.cluster.faults._injector import FaultInjector
-from raftkit.cluster.faults._network_faults import RPCS, CutLinks, Delay, Drop, Duplicate, MessageFilter
+from raftkit.cluster.faults._network_faults import RPCS, CutLinks, Delay, Drop, Duplicate
 from raftkit.cluster.faults._partition_shapes import (
     SHAPES,
-    Group,
-    Shape,
     among_voters,
     around_server,
     between,
@@ -31,6 +29,7 @@ from raftkit.cluster.faults._server_faults import (
     SkewClocks,
     StallServices,
 )
+from raftkit.cluster.network import MessageFilter
 
 __all__ = [
     "RPCS",
@@ -49,10 +48,7 @@ __all__ = [
     "Fault",
     "FaultInjector",
     "Freeze",
-    "Group",
     "MessageFilter",
-    "OnEffect",
-    "Shape",
     "SkewClocks",
     "StallServices",
     "among_voters",

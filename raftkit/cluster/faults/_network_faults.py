@@ -17,8 +17,6 @@ RPCS = {
 }
 """Raft's RPCs, however an implementation spells their names."""
 
-__all__ = ["RPCS", "MessageFilter"]
-
 
 # -- Network faults
 # Each is a rule on the links, in force from the fault's beginning to its end.
@@ -33,7 +31,19 @@ class CutLinks(Fault):
     def begin(self, cluster: Cluster, random: Random, bite: OnEffect) -> End:
         """Cut them."""
         network = cluster.network
-        return network.rules.add(LinkCut(self.links, "partition", random, bite, network.learns_after_ms))
+        return network.rules.add(LinkCut(self.links, random, bite, network.learns_after_ms))
+
+
+@dataclass(frozen=True, kw_only=True)
+class _MessageFault(Fault):
+    aim: MessageFilter
+
+    def begin(self, cluster: Cluster, random: Random, bite: OnEffect) -> End:
+        return cluster.network.rules.add(MessageRule(self.aim, self._strike, random, bite))
+
+    def _strike(self, random: Random) -> tuple[str, DeliveryPlan]:
+        """Return what happens to one message, in words and as a plan."""
+        raise NotImplementedError
 
 
 LEARNS_OF_LOSS_MS = (1, 26)
@@ -41,7 +51,7 @@ LEARNS_OF_LOSS_MS = (1, 26)
 
 
 @dataclass(frozen=True, kw_only=True)
-class Drop(Fault):
+class Drop(_MessageFault):
     """Lose messages; their callers are told soon, as on an unreliable network.
 
     Not at once: a server that retries as soon as a call has failed would then retry without pause.
@@ -49,18 +59,12 @@ class Drop(Fault):
 
     kind: ClassVar[str] = "drop"
 
-    aim: MessageFilter
-
-    def begin(self, cluster: Cluster, random: Random, bite: OnEffect) -> End:
-        """Aim."""
-        return cluster.network.rules.add(MessageRule(self.aim, self._lose, random, bite))
-
-    def _lose(self, random: Random) -> tuple[str, DeliveryPlan]:
+    def _strike(self, random: Random) -> tuple[str, DeliveryPlan]:
         return "is dropped", DeliveryPlan(lost="dropped", learns_ns=random.randint(*LEARNS_OF_LOSS_MS) * MS)
 
 
 @dataclass(frozen=True, kw_only=True)
-class Delay(Fault):
+class Delay(_MessageFault):
     """Hold messages back.
 
     Attributes:
@@ -74,17 +78,12 @@ class Delay(Fault):
 
     kind: ClassVar[str] = "delay"
 
-    aim: MessageFilter
     low_ns: int
     high_ns: int
     long_tail: bool = False
     times_out: bool = False
 
-    def begin(self, cluster: Cluster, random: Random, bite: OnEffect) -> End:
-        """Aim."""
-        return cluster.network.rules.add(MessageRule(self.aim, self._hold, random, bite))
-
-    def _hold(self, random: Random) -> tuple[str, DeliveryPlan]:
+    def _strike(self, random: Random) -> tuple[str, DeliveryPlan]:
         share = random.random()
         if self.long_tail:
             share = (
@@ -96,19 +95,14 @@ class Delay(Fault):
 
 
 @dataclass(frozen=True, kw_only=True)
-class Duplicate(Fault):
+class Duplicate(_MessageFault):
     """Deliver requests twice; the copy arrives ``low_ns`` to ``high_ns`` after the first."""
 
     kind: ClassVar[str] = "duplicate"
 
-    aim: MessageFilter
     low_ns: int
     high_ns: int
 
-    def begin(self, cluster: Cluster, random: Random, bite: OnEffect) -> End:
-        """Aim."""
-        return cluster.network.rules.add(MessageRule(self.aim, self._copy, random, bite))
-
-    def _copy(self, random: Random) -> tuple[str, DeliveryPlan]:
+    def _strike(self, random: Random) -> tuple[str, DeliveryPlan]:
         after_ns = random.randint(self.low_ns, self.high_ns)
         return "will arrive twice", DeliveryPlan(copies_ns=(after_ns,), why="duplicate")

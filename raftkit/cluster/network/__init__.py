@@ -14,11 +14,10 @@ from raftkit.cluster.network._message_faults import (
     LinkCut,
     MessageFilter,
     MessageRule,
-    Rule,
     SentMessage,
 )
 from raftkit.cluster.network._name_translation import Learned, NameTranslator
-from raftkit.cluster.network._network import Network, RpcCall, Statistics
+from raftkit.cluster.network._network import Network, RpcCall
 from raftkit.cluster.network._tcp import TcpNetwork
 
 __all__ = [
@@ -32,9 +31,7 @@ __all__ = [
     "NameTranslator",
     "Network",
     "RpcCall",
-    "Rule",
     "SentMessage",
-    "Statistics",
     "TcpNetwork",
     "Weather",
 ]

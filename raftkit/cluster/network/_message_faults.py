@@ -24,6 +24,9 @@ LEARNS_SOON_MS = (0, 99)
 """The same in the tests of a key/value service, as in the lab."""
 
 
+_PARTITION = "partition"
+
+
 class SentMessage(msgspec.Struct, frozen=True):
     """A request or a reply, when it is sent; ``term`` is the request's in both cases."""
 
@@ -97,14 +100,12 @@ class LinkCut:
     def __init__(
         self,
         links: frozenset[Link],
-        why: str,
         random: Random,
         bite: OnEffect,
         learns_after_ms: tuple[int, int] = LEARNS_AFTER_MS,
     ) -> None:
         self._learns_after_ms = learns_after_ms
         self.links = links
-        self._why = why
         self._random = random
         self._bite = bite
 
@@ -113,14 +114,14 @@ class LinkCut:
         if message.link not in self.links:
             return None
         self._bite(f"{message} is lost")
-        return DeliveryPlan(lost=self._why, learns_ns=self._random.randint(*self._learns_after_ms) * MS)
+        return DeliveryPlan(lost=_PARTITION, learns_ns=self._random.randint(*self._learns_after_ms) * MS)
 
     def on_arrival(self, link: Link) -> str:
         """Lose what was on its way."""
         if link not in self.links:
             return ""
         self._bite(f"a message on its way from S{link[0]} to S{link[1]} is lost")
-        return self._why
+        return _PARTITION
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -15,7 +15,7 @@ Reads and changes of members:
   use, and a majority of any of them is accepted. If an entry on the way was never sent, nothing is judged.
 """
 
-from raftkit.cluster.raft_group._applied_logs import AppliedLogs, ApplyObserver
+from raftkit.cluster.raft_group._applied_logs import AppliedLogs
 from raftkit.cluster.raft_group._group import RaftGroup
 from raftkit.cluster.raft_group._membership import Membership
 from raftkit.cluster.raft_group._observed import ObservedGroup
@@ -26,7 +26,6 @@ from raftkit.cluster.raft_group._snapshot_bytes import SnapshotSizes
 __all__ = [
     "SNAPSHOT_EVERY",
     "AppliedLogs",
-    "ApplyObserver",
     "Membership",
     "ObservedGroup",
     "RaftGroup",

@@ -35,6 +35,15 @@ def find_leader(group: GroupView) -> int | None:
     return max(leaders)[1] if leaders else None
 
 
+def has_majority_applied(group: GroupView, index: int, command: Any) -> bool:
+    """Whether a majority of the members has applied a command at an index."""
+    known = group.logs.committed_command.get(index)
+    if known is None or known[1] != command:
+        return False
+    appliers = [server for server in group.quorum.members if group.last_applied(server) >= index]
+    return group.configuration.is_majority(appliers)
+
+
 class ServiceView(Protocol):
     """What a group needs of the service above a server."""
 

@@ -7,11 +7,10 @@ Elections that still go on get the same time again. In some correct Rafts, each 
 all servers. If half of them have logs that are too old to win, these can be the first to stand many times in a row.
 """
 
-from collections.abc import Sequence
 from typing import Any
 
 from raftkit.cluster.network import LEARNS_AFTER_MS
-from raftkit.cluster.raft_group._group_view import AGREE_WAIT_NS, GroupView
+from raftkit.cluster.raft_group._group_view import AGREE_WAIT_NS, GroupView, has_majority_applied
 from raftkit.cluster.raft_group._majority import ELECTION_NS
 from raftkit.errors import RunFailed
 from raftkit.model import MS, seconds
@@ -112,13 +111,7 @@ class Liveness:
     def _committed(self) -> int | None:
         """An index at which a majority has applied the command."""
         for index in self._accepted:
-            known = self._group.logs.committed_command.get(index)
-            have = [server for server in self._group.quorum.members if self._applied(server) >= index]
-            if (
-                known is not None
-                and known[1] == self._command
-                and self._group.configuration.is_majority(have)
-            ):
+            if has_majority_applied(self._group, index, self._command):
                 return index
         return None
 
@@ -127,35 +120,18 @@ class Liveness:
 
     # -- failures ------------------------------------------------------------
 
-    def _failed(
-        self,
-        kind: str,
-        summary: str,
-        *,
-        expected: str,
-        observed: str,
-        servers: Sequence[int] = (),
-        index: int | None = None,
-    ) -> RunFailed:
-        calm = f"after t={seconds(self._began_ns)}, when all faults had ended and all servers could reach each other"
-        return RunFailed.of(
-            kind,
-            summary,
-            expected=f"{expected} {calm}",
-            observed=observed,
-            servers=servers,
-            index=index,
-        )
+    def _after_faults(self) -> str:
+        return f"after t={seconds(self._began_ns)}, when all faults had ended and all servers could reach each other"
 
     def _within(self, more_ns: int = 0) -> str:
         return f"within {seconds(self._deadline_ns - self._began_ns + more_ns)}"
 
     def _no_leader(self) -> RunFailed:
         terms = ", ".join(f"server {server}: term {term}" for server, (term, _) in self._states.items())
-        return self._failed(
+        return RunFailed.of(
             "NoLeader",
             f"all faults have ended, but no server leads {self._within()}",
-            expected=f"a server becomes the leader {self._within()}",
+            expected=f"a server becomes the leader {self._within()} {self._after_faults()}",
             observed=f"no server claimed to be the leader; at the end, {terms}",
         )
 
@@ -175,21 +151,22 @@ class Liveness:
                 f"{len(self._accepted)} command(s) accepted, the last by server {server} at t={seconds(at_ns)}; "
                 f"servers that have applied the last command: {', '.join(appliers) or 'none'}"
             )
-        return self._failed(
+        return RunFailed.of(
             "NothingCommits",
             f"all faults have ended, but {what} {self._within()}",
-            expected=f"a majority applies a new command {self._within()}",
+            expected=f"a majority applies a new command {self._within()} {self._after_faults()}",
             observed=f"{led}; {then}",
             index=index,
         )
 
     def _not_caught_up(self, server: int, index: int) -> RunFailed:
         applied = self._applied(server)
-        return self._failed(
+        return RunFailed.of(
             "NotCaughtUp",
             f"all faults have ended, but server {server} does not catch up {self._within(CATCH_UP_NS)}: "
             f"it lacks index {applied + 1}",
-            expected=f"a majority has applied index {index}, so every server must apply it {self._within(CATCH_UP_NS)}",
+            expected=f"a majority has applied index {index}, so every server must apply it "
+            f"{self._within(CATCH_UP_NS)} {self._after_faults()}",
             observed=", ".join(
                 f"server {other} has applied up to index {self._applied(other)}"
                 for other in self._group.configuration.servers

@@ -10,9 +10,10 @@ keeps them from it, so elections have more time than standing still.
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from raftkit.cluster.raft_group._group_view import AGREE_WAIT_NS, GroupView
+from raftkit.cluster.raft_group._group_view import AGREE_WAIT_NS, GroupView, has_majority_applied
 from raftkit.errors import RunFailed
 from raftkit.model import MS, SECOND, seconds
+from raftkit.support.text import listed
 
 LOOK_NS = 50 * MS
 """How often servers are looked at."""
@@ -96,23 +97,14 @@ class Majority:
             self._offered[server, started[1]] = (started[0], self._cluster.now_ns)
 
     def _is_committed(self) -> bool:
-        for index, _ in self._offered.values():
-            known = self._group.logs.committed_command.get(index)
-            have = [
-                server for server in self._group.quorum.members if self._group.last_applied(server) >= index
-            ]
-            if (
-                known is not None
-                and known[1] == self._command
-                and self._group.configuration.is_majority(have)
-            ):
-                return True
-        return False
+        return any(
+            has_majority_applied(self._group, index, self._command) for index, _ in self._offered.values()
+        )
 
     # -- failures ------------------------------------------------------------
 
     def _stands_still(self) -> RunFailed:
-        names = _names(self._servers)
+        names = listed(map(str, self._servers))
         has_leader = any(
             self._group.configuration.is_majority(self._hears[server]) for server in self._leaders
         )
@@ -129,7 +121,7 @@ class Majority:
         )
 
     def _lacked(self, has_leader: bool) -> str:
-        names = _names(self._servers)
+        names = listed(map(str, self._servers))
         if has_leader:
             return f"servers {names} have committed nothing since t={seconds(self._began_ns)}"
         return f"servers {names} have had no leader that reaches a majority since t={seconds(self._led_ns)}"
@@ -140,15 +132,10 @@ class Majority:
         heard = "reaches no other server"
         if others:
             only = "" if self._group.configuration.is_majority(self._hears[leader]) else "only "
-            heard = f"reaches {only}{'server' if len(others) == 1 else 'servers'} {_names(others)}"
+            heard = f"reaches {only}{'server' if len(others) == 1 else 'servers'} {listed(map(str, others))}"
         offered = self._offered.get((leader, term))
         index = f", and cannot commit index {offered[0]}" if offered else ""
         return (
             f"server {leader} has been the leader of term {term} since t={seconds(since_ns)} or earlier, "
             f"{heard}{index}"
         )
-
-
-def _names(servers: Sequence[int]) -> str:
-    *most, last = map(str, servers)
-    return f"{', '.join(most)} and {last}" if most else last

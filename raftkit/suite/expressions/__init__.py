@@ -6,8 +6,8 @@ length, depth and the size of numbers. It knows nothing of YAML and of steps.
 """
 
 from raftkit.suite.expressions._ast import Binary, FunctionCall, ListOf, Literal, Name, Node
-from raftkit.suite.expressions._builtins import ELECTION_TIMEOUT, FUNCTIONS, NAMES, Rng
-from raftkit.suite.expressions._evaluate import Environment, NotConstant, draw, evaluate, fold
+from raftkit.suite.expressions._builtins import FUNCTIONS, NAMES
+from raftkit.suite.expressions._evaluate import fold
 from raftkit.suite.expressions._format import GROUPS, words
 from raftkit.suite.expressions._parser import parse
 from raftkit.suite.expressions._scope import MAX_NESTING, RESERVED, Budget, Scope, Variable
@@ -37,7 +37,6 @@ from raftkit.suite.expressions._values import (
     ServerNumber,
     Value,
     ValueKind,
-    kind_of,
     show,
 )
 
@@ -46,7 +45,6 @@ __all__ = [
     "COMMAND",
     "DURATION",
     "DURATIONS",
-    "ELECTION_TIMEOUT",
     "FUNCTIONS",
     "GROUPS",
     "LIST",
@@ -64,27 +62,21 @@ __all__ = [
     "Binary",
     "Budget",
     "Duration",
-    "Environment",
     "Expression",
     "FunctionCall",
     "ListOf",
     "Literal",
     "Name",
     "Node",
-    "NotConstant",
     "Percentage",
     "Range",
-    "Rng",
     "Scope",
     "ServerNumber",
     "Value",
     "ValueKind",
     "ValueType",
     "Variable",
-    "draw",
-    "evaluate",
     "fold",
-    "kind_of",
     "number_of",
     "parse",
     "server_of",

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from fractions import Fraction
-from typing import Protocol
+from random import Random
 
 import msgspec
 
@@ -21,22 +21,6 @@ MAX_TEXT = 1_000_000
 
 _LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
 _LETTER_OF_BYTE = bytes(ord(_LETTERS[byte % len(_LETTERS)]) for byte in range(256))
-
-
-class Rng(Protocol):
-    """The part of ``random.Random`` that draws need."""
-
-    def randrange(self, stop: int, /) -> int:
-        """Draw a whole number below ``stop``."""
-        ...
-
-    def randint(self, low: int, high: int, /) -> int:
-        """Draw a whole number from ``low`` to ``high``, both included."""
-        ...
-
-    def getrandbits(self, bits: int, /) -> int:
-        """Draw that many random bits."""
-        ...
 
 
 @dataclass(frozen=True, slots=True)
@@ -140,7 +124,7 @@ NAMES: dict[str, KnownName] = {
 }
 
 
-def _random_string(rng: Rng, length: int) -> str:
+def _random_string(rng: Random, length: int) -> str:
     """Draw a text in one go: five thousand single draws would be felt."""
     bits = rng.getrandbits(8 * length).to_bytes(length, "little") if length else b""
     return bits.translate(_LETTER_OF_BYTE).decode()
@@ -152,7 +136,7 @@ class KnownFunction(msgspec.Struct, frozen=True):
     kind: ValueKind
     doc: str
     most: int
-    value: Callable[[Rng, int], Value]
+    value: Callable[[Random, int], Value]
 
 
 FUNCTIONS: dict[str, KnownFunction] = {

@@ -1,11 +1,12 @@
 """The value of an expression: fully while a test runs, or as far as it is constant before."""
 
 from collections.abc import Callable
+from random import Random
 from typing import Protocol, TypeVar
 
 from raftkit.model import MS, US
 from raftkit.suite.expressions._ast import Binary, FunctionCall, Item, ListOf, Literal, Name, Node, Unary
-from raftkit.suite.expressions._builtins import FUNCTIONS, NAMES, Rng
+from raftkit.suite.expressions._builtins import FUNCTIONS, NAMES
 from raftkit.suite.expressions._operators import ARITHMETIC, ORDERING, as_number, comparable, contains, same
 from raftkit.suite.expressions._values import Duration, Range, ServerNumber, Value, ValueKind, kind_of, show
 from raftkit.support.text import pluralize
@@ -25,7 +26,7 @@ class Environment(Protocol):
         ...
 
     @property
-    def rng(self) -> Rng:
+    def rng(self) -> Random:
         """The test's own random stream."""
         ...
 
@@ -51,7 +52,7 @@ class _Constants:
         return self._n
 
     @property
-    def rng(self) -> Rng:
+    def rng(self) -> Random:
         raise NotConstant
 
     def lookup(self, node: Name) -> Value:
@@ -207,7 +208,7 @@ _EVALUATE: dict[type, Callable[..., Value]] = {
 }
 
 
-def draw(value: Value, rng: Rng) -> Value:
+def draw(value: Value, rng: Random) -> Value:
     """Draw from a range, both ends included; give any other value back as it is.
 
     Durations are drawn in the coarsest unit that both ends are whole in: milliseconds, as in the lab,

@@ -1,6 +1,6 @@
 """Which variables exist at a step, and what they hold: the check before anything runs."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 import msgspec
 
@@ -70,15 +70,13 @@ class Scope:
         """Begin a block whose savings may or may not happen."""
         outer = self.outer | self.variables.keys() if own_task else self.outer
         in_attempts = self.in_attempts and not own_task
-        return Scope(
-            self.n,
-            dict(self.variables),
-            dict(self.maybe),
-            outer,
-            in_attempts,
-            self.depth + 1,
-            self.budget,
-            self.has_gaps,
+        return replace(
+            self,
+            variables=dict(self.variables),
+            maybe=dict(self.maybe),
+            outer=outer,
+            in_attempts=in_attempts,
+            depth=self.depth + 1,
         )
 
     def check_depth(self, place: SourceLocation) -> None:

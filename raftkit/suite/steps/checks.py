@@ -1,9 +1,5 @@
 """Steps that look at the cluster and fail the test when it is not as it must be."""
 
-# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
-
-from dataclasses import dataclass
-
 from raftkit.model import Quorum, Remark
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import Saved, TextSpec
@@ -15,7 +11,6 @@ from raftkit.suite.steps.commands import servers_words
 
 
 @step("check_one_leader")
-@dataclass(frozen=True, kw_only=True)
 class CheckOneLeader(Step):
     """Wait for a connected leader. The test fails if there is none within about 5 s, or if two servers lead in the same
     term.
@@ -31,7 +26,6 @@ class CheckOneLeader(Step):
 
 
 @step("check_no_leader", traits=StepTrait.ONLY_CHECKS)
-@dataclass(frozen=True, kw_only=True)
 class CheckNoLeader(Step):
     """Check that no connected server claims leadership."""
 
@@ -43,7 +37,6 @@ class CheckNoLeader(Step):
 
 
 @step("check_terms")
-@dataclass(frozen=True, kw_only=True)
 class CheckTerms(Step):
     """Check that all connected servers are in the same term."""
 
@@ -83,7 +76,6 @@ class CheckTerms(Step):
 
 
 @step("check_not_committed", main="index", traits=StepTrait.ONLY_CHECKS)
-@dataclass(frozen=True, kw_only=True)
 class CheckNotCommitted(ExcusableStep):
     """Check that no server has applied an entry at a log index."""
 
@@ -108,7 +100,6 @@ class CheckNotCommitted(ExcusableStep):
 
 
 @step("check_committed", traits=StepTrait.ONLY_CHECKS | StepTrait.ONLY_FOR_RAFT)
-@dataclass(frozen=True, kw_only=True)
 class CheckCommitted(Step):
     """Check that enough servers have already applied the entry at a log index."""
 
@@ -151,7 +142,6 @@ def refuse_faults(check: Step, context: Context) -> None:
 
 
 @step("check_liveness", main="within", traits=StepTrait.ONLY_FOR_RAFT)
-@dataclass(frozen=True, kw_only=True)
 class CheckLiveness(Step):
     """After all faults have ended, check that the cluster elects a leader and commits a command, and that all servers
     catch up.
@@ -175,7 +165,6 @@ class CheckLiveness(Step):
 
 
 @step("check_majority", main="servers", traits=StepTrait.ONLY_FOR_RAFT)
-@dataclass(frozen=True, kw_only=True)
 class CheckMajority(Step):
     """Check that a majority elects a leader and commits a command, even if cut off from the others."""
 
@@ -226,7 +215,6 @@ def _hears(context: Context) -> dict[int, list[int]]:
 
 
 @step("check", main="that", traits=StepTrait.ONLY_CHECKS)
-@dataclass(frozen=True, kw_only=True)
 class CheckStep(ExcusableStep):
     """Check that a condition holds."""
 
@@ -251,7 +239,6 @@ class CheckStep(ExcusableStep):
 
 
 @step("warn", traits=StepTrait.ONLY_CHECKS)
-@dataclass(frozen=True, kw_only=True)
 class Warn(Step):
     """If a condition holds, show a warning. Unlike `remark`, this step never fails the test, even with
     `--fail-on-warnings`.
@@ -269,7 +256,6 @@ class Warn(Step):
 
 
 @step("remark", traits=StepTrait.ONLY_CHECKS)
-@dataclass(frozen=True, kw_only=True)
 class RemarkStep(Step):
     """If a condition holds, warn about legal but poor behaviour. This fails the test only with `--fail-on-warnings`."""
 

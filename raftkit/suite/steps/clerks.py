@@ -1,7 +1,5 @@
 """Steps for a key/value service of the user's: calls through its clerks, and the checks of what they saw."""
 
-# ruff: noqa: RUF009  (value() and declared() make a dataclasses.field)
-
 from dataclasses import dataclass
 
 from raftkit.cluster.clerks import CallKind, Clerks
@@ -36,7 +34,6 @@ class ClerkStep(Step):
 
 
 @step("call", main="kind")
-@dataclass(frozen=True, kw_only=True)
 class ClerkCallStep(ClerkStep):
     """Make one call through a clerk. raftkit chooses the value, and records the answer for `check_service`."""
 
@@ -73,7 +70,6 @@ class ClerkCallStep(ClerkStep):
 
 
 @step("start_clerks")
-@dataclass(frozen=True, kw_only=True)
 class StartClerks(ClerkStep):
     """Let all idle clerks make random calls in the background, until `check_service`."""
 
@@ -97,7 +93,6 @@ class StartClerks(ClerkStep):
 
 
 @step("limit_clerk")
-@dataclass(frozen=True, kw_only=True)
 class LimitClerk(ClerkStep):
     """Let a clerk reach only some servers, until `check_service`. Otherwise a clerk reaches all connected servers,
     also across a `partition`."""
@@ -114,7 +109,6 @@ class LimitClerk(ClerkStep):
 
 
 @step("check_service")
-@dataclass(frozen=True, kw_only=True)
 class CheckService(ClerkStep):
     """After all faults have ended, stop the clerks and read each key. Open calls must return within 20 s, persisted
     Raft state must not exceed 8 times `max_raft_state`, and the history must be linearizable.

@@ -74,7 +74,6 @@ class _Answer(msgspec.Struct, frozen=True):
 
 
 @step("agree", traits=StepTrait.ONLY_FOR_RAFT)
-@dataclass(frozen=True, kw_only=True)
 class Agree(Step):
     """Offer a command to the connected servers until one accepts it. Then wait until enough servers have applied it."""
 
@@ -117,7 +116,6 @@ class Agree(Step):
 
 
 @step("submit", main="command", traits=StepTrait.ONLY_FOR_RAFT)
-@dataclass(frozen=True, kw_only=True)
 class Submit(Step):
     """Give a command to the leader, and wait until that server has applied it. After a change of leader, send it again.
     Unlike `agree`, this step ends at that very moment, and never fails, so it suits [workloads](perf.md).
@@ -137,7 +135,6 @@ class Submit(Step):
 
 
 @step("start", traits=StepTrait.ONLY_FOR_RAFT)
-@dataclass(frozen=True, kw_only=True)
 class StartStep(ExcusableStep):
     """Call `start()` on servers, without waiting for the commit."""
 
@@ -247,7 +244,6 @@ class StartStep(ExcusableStep):
 
 
 @step("wait_committed", traits=StepTrait.ONLY_FOR_RAFT)
-@dataclass(frozen=True, kw_only=True)
 class WaitCommitted(ExcusableStep):
     """Wait until enough servers have applied the entry at a log index. The test fails after about 30 s."""
 

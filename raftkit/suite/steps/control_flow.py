@@ -8,16 +8,35 @@ from raftkit.model import NEEDS
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import AssignmentsSpec, Saved, SharedSpec, WordSpec
 from raftkit.suite._fields import Fielded, GroupSpec, declared, value
-from raftkit.suite._step import Block, Shared, Step, check_steps, step
+from raftkit.suite._step import Block, BodyStep, Shared, Step, check_steps, step
 from raftkit.suite.expressions import CHANCE, TRUTH, VALUE, Expression, Percentage, Scope, Variable
 from raftkit.suite.steps._counts import share_of, steps_field
 
 # ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
 
 
+class _TwoWays(Step):
+    """A step that runs `steps` or `else`. It declares these fields itself, after its own."""
+
+    steps: tuple[Step, ...]
+    else_: tuple[Step, ...] | None
+
+    def takes_first_way(self, context: Context) -> bool:
+        """Decide between the two."""
+        raise NotImplementedError
+
+    def run(self, context: Context) -> None:
+        if self.takes_first_way(context):
+            context.run(self.steps)
+        elif self.else_:
+            context.run(self.else_, first=len(self.steps) + 1)  # the steps of both are numbered through
+
+    def blocks(self) -> tuple[Block, ...]:
+        return (Block(self.steps), Block(self.else_, "otherwise")) if self.else_ else (Block(self.steps),)
+
+
 @step("if", main="condition", beside=True)
-@dataclass(frozen=True, kw_only=True)
-class If(Step):
+class If(_TwoWays):
     """Run `steps` if a condition holds, otherwise `else`."""
 
     condition: Expression = value(TRUTH, "The condition.")
@@ -29,19 +48,15 @@ class If(Step):
         self.condition.check(scope)
         check_ways(scope, [self.steps, self.else_ or ()])
 
-    def run(self, context: Context) -> None:
-        run_one_way(context, context.truth(self.condition), self.steps, self.else_)
+    def takes_first_way(self, context: Context) -> bool:
+        return context.truth(self.condition)
 
     def words(self, n: int | None) -> str:
         return f"if {self.condition.words(n)}"
 
-    def blocks(self) -> tuple[Block, ...]:
-        return two_ways(self.steps, self.else_)
-
 
 @step("if_offered", main="part", beside=True)
-@dataclass(frozen=True, kw_only=True)
-class IfOffered(Step):
+class IfOffered(BodyStep):
     """Run steps only if the Raft supports an optional feature."""
 
     part: str = declared(WordSpec(doc="The feature.", words=tuple(NEEDS)))
@@ -52,18 +67,15 @@ class IfOffered(Step):
         check_ways(scope, [self.steps, ()])
 
     def run(self, context: Context) -> None:
-        run_one_way(context, not context.cluster.parts.lacks([self.part]), self.steps, None)
+        if not context.cluster.parts.lacks([self.part]):
+            context.run(self.steps)
 
     def words(self, n: int | None) -> str:
         return f"if the Raft has {NEEDS[self.part][0]}"
 
-    def blocks(self) -> tuple[Block, ...]:
-        return (Block(self.steps),)
-
 
 @step("chance", main="chance", beside=True)
-@dataclass(frozen=True, kw_only=True)
-class Chance(Step):
+class Chance(_TwoWays):
     """Run `steps` with a given probability, otherwise `else`."""
 
     chance: Expression = value(CHANCE, "The probability.")
@@ -76,16 +88,13 @@ class Chance(Step):
         share_of(self.chance, scope.n)
         check_ways(scope, [self.steps, self.else_ or ()])
 
-    def run(self, context: Context) -> None:
+    def takes_first_way(self, context: Context) -> bool:
         chance = context.value(self.chance)
         assert isinstance(chance, Percentage)
-        run_one_way(context, context.draw_percent() < chance, self.steps, self.else_)
+        return context.draw_percent() < chance
 
     def words(self, n: int | None) -> str:
         return f"with probability {self.chance.words(n)}"
-
-    def blocks(self) -> tuple[Block, ...]:
-        return two_ways(self.steps, self.else_)
 
 
 def check_ways(scope: Scope, ways: Sequence[tuple[Step, ...]]) -> None:
@@ -97,21 +106,6 @@ def check_ways(scope: Scope, ways: Sequence[tuple[Step, ...]]) -> None:
     scope.merge(*branches)
 
 
-def run_one_way(
-    context: Context, first: bool, steps: tuple[Step, ...], otherwise: tuple[Step, ...] | None
-) -> None:
-    """Run the one or the other; their steps are numbered through."""
-    if first:
-        context.run(steps)
-    elif otherwise:
-        context.run(otherwise, first=len(steps) + 1)
-
-
-def two_ways(steps: tuple[Step, ...], otherwise: tuple[Step, ...] | None) -> tuple[Block, ...]:
-    """Label the second of two blocks."""
-    return (Block(steps), Block(otherwise, "otherwise")) if otherwise else (Block(steps),)
-
-
 @dataclass(frozen=True, kw_only=True)
 class Option(Fielded):
     """One of the ways of ``select_tests``."""
@@ -121,7 +115,6 @@ class Option(Fielded):
 
 
 @step("choose", main="options")
-@dataclass(frozen=True, kw_only=True)
 class Choose(Step):
     """Run one option, picked at random. The chances must add up to 100%."""
 
@@ -164,11 +157,7 @@ class Choose(Step):
 # -- Shared steps
 
 
-# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
-
-
 @step("use", main="shared", beside=True)
-@dataclass(frozen=True, kw_only=True)
 class Use(Step):
     """Run steps defined under `shared:`."""
 

@@ -1,21 +1,16 @@
 """The step that cuts a workload at every kind of save."""
 
-# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
-
-from dataclasses import dataclass
-
 from raftkit.cluster.faults import CrashAfterEachSave, CrashAtEachOperation
 from raftkit.model.evidence import CRASHES_CUT_SHORT
 from raftkit.suite._context import Context
 from raftkit.suite._fields import value
-from raftkit.suite._step import Block, Step, StepTrait, check_steps, step
+from raftkit.suite._step import BodyStep, Step, StepTrait, check_steps, step
 from raftkit.suite.expressions import DURATION, SERVERS, TRUTH, Expression, Scope
 from raftkit.suite.steps._counts import steps_field
 
 
 @step("crash_at_each_operation", main="within", beside=True, traits=StepTrait.NEEDS_PERSISTER)
-@dataclass(frozen=True, kw_only=True)
-class EachOperation(Step):
+class EachOperation(BodyStep):
     """Test recovery at every crash point: each place where the implementation persists state. A server that reaches a
     new point crashes just before the write, and restarts at once. The steps repeat until a round reaches no new
     point. For a Raft with its own files, a point is identified by the file operation, its calling lines, and the
@@ -80,6 +75,3 @@ class EachOperation(Step):
         again = "" if self.again.constant(n) is False else ", and another when that save has happened again"
         when = "after each kind of save" if self.after.constant(n) else f"before each kind of save{again}"
         return f"repeat with a crash{whose} {when}, for about {self.within.words(n)} at most"
-
-    def blocks(self) -> tuple[Block, ...]:
-        return (Block(self.steps),)

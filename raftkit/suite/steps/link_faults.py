@@ -1,9 +1,5 @@
 """Steps that cut links between servers, and the one that heals everything."""
 
-# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
-
-from dataclasses import dataclass
-
 from raftkit.cluster.faults import SHAPES, CutLinks, Fault, among_voters, between, directed
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import WordSpec
@@ -31,7 +27,6 @@ _LOST = {
 
 
 @step("partition", main="shape")
-@dataclass(frozen=True, kw_only=True)
 class Partition(FaultStep):
     """Split the network. Messages between the parts are lost, even those in flight. Their RPCs fail within 7 s."""
 
@@ -94,7 +89,6 @@ class Partition(FaultStep):
 
 
 @step("cut")
-@dataclass(frozen=True, kw_only=True)
 class Cut(FaultStep):
     """Cut the links between two groups of servers, like `partition`."""
 
@@ -133,7 +127,6 @@ class Cut(FaultStep):
 
 
 @step("heal", main="faults")
-@dataclass(frozen=True, kw_only=True)
 class Heal(Step):
     """End all faults, and stop the faults under `background:` for the rest of the test. If you name a kind of fault,
     only that kind ends, and background faults can happen again.

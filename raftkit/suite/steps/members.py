@@ -60,7 +60,6 @@ class ConfigurationStep(MembersStep):
 
 
 @step("change_members")
-@dataclass(frozen=True, kw_only=True)
 class ChangeMembers(ConfigurationStep):
     """Change the membership, one server at a time if the Raft requires it, and wait for the commit. The step retries
     after refusals and elections, and commits a command after each request. A leader that refuses to remove itself
@@ -79,7 +78,6 @@ class ChangeMembers(ConfigurationStep):
 
 
 @step("ask_change")
-@dataclass(frozen=True, kw_only=True)
 class AskChange(ConfigurationStep):
     """Call `change_members()` once, without waiting for the commit."""
 
@@ -95,7 +93,6 @@ class AskChange(ConfigurationStep):
 
 
 @step("ask_random_change", main="server")
-@dataclass(frozen=True, kw_only=True)
 class AskRandomChange(MembersStep):
     """Ask each leader for a random membership change of a kind that it supports, without waiting. At least two voters
     remain.
@@ -114,7 +111,6 @@ class AskRandomChange(MembersStep):
 
 
 @step("replace_disk", main="server", traits=StepTrait.NEEDS_PERSISTER)
-@dataclass(frozen=True, kw_only=True)
 class ReplaceDisk(MembersStep):
     """Remove a member, restart it with an empty disk, and add it again. All faults must have ended, the last change
     must come from `change_members`, and the server must not be an initial voter.
@@ -139,7 +135,6 @@ class ReplaceDisk(MembersStep):
 
 
 @step("check_members")
-@dataclass(frozen=True, kw_only=True)
 class CheckMembers(ConfigurationStep):
     """Wait until servers report this configuration."""
 

@@ -143,7 +143,6 @@ class AimedStep(FaultStep):
 
 
 @step("drop")
-@dataclass(frozen=True, kw_only=True)
 class DropMessages(AimedStep):
     """Lose messages. Their RPCs fail within 26 ms."""
 
@@ -155,7 +154,6 @@ class DropMessages(AimedStep):
 
 
 @step("delay")
-@dataclass(frozen=True, kw_only=True)
 class DelayMessages(AimedStep):
     """Delay messages. Later messages can overtake them."""
 
@@ -193,7 +191,6 @@ class DelayMessages(AimedStep):
 
 
 @step("duplicate")
-@dataclass(frozen=True, kw_only=True)
 class DuplicateRequests(AimedStep):
     """Deliver requests twice; the caller gets the first reply. Clerks' requests are exempt, because a duplicate Put
     could make a correct clerk return the wrong error.

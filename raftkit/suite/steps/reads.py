@@ -1,9 +1,5 @@
 """Steps for reads that bypass the log, and for transfers of leadership."""
 
-# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
-
-from dataclasses import dataclass
-
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import Saved
 from raftkit.suite._fields import saves, value
@@ -20,7 +16,6 @@ class ReadStep(Step):
 
 
 @step("read", main="server")
-@dataclass(frozen=True, kw_only=True)
 class Read(ReadStep):
     """Call `read_index()` on servers, which may refuse or wait. The oracle `fresh_reads` checks each answer, even a
     late one. A paused server gets the call when it resumes.
@@ -46,7 +41,6 @@ class Read(ReadStep):
 
 
 @step("check_reads", main="within")
-@dataclass(frozen=True, kw_only=True)
 class CheckReads(ReadStep):
     """Check, without sending a command, that the leader's `read_index()` returns an index that its service then
     applies. Its earlier reads must return, too. If no fault is active, every other member must also answer or refuse
@@ -68,7 +62,6 @@ class CheckReads(ReadStep):
 
 
 @step("transfer_leadership")
-@dataclass(frozen=True, kw_only=True)
 class TransferLeadership(Step):
     """Call `transfer_leadership()`, without waiting. The server may ignore the call."""
 

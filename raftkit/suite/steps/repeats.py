@@ -1,21 +1,17 @@
 """Steps that run others more than once."""
 
-# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
-
 from collections.abc import Sequence
-from dataclasses import dataclass
 
 from raftkit.suite._context import Context, NextAttempt
 from raftkit.suite._field_types import Saved, TextSpec
 from raftkit.suite._fields import declared, saves, value
-from raftkit.suite._step import Block, Step, check_steps, step
+from raftkit.suite._step import BodyStep, Step, check_steps, step
 from raftkit.suite.expressions import DURATION, LIST, NUMBER, TRUTH, Expression, Scope, ValueKind
 from raftkit.suite.steps._counts import MAX_TIMES, check_count, count_of, steps_field
 
 
 @step("repeat", main="times", beside=True)
-@dataclass(frozen=True, kw_only=True)
-class Repeat(Step):
+class Repeat(BodyStep):
     """Run steps several times."""
 
     times: Expression = value(NUMBER, "How many rounds. A range gives one random number.")
@@ -34,14 +30,10 @@ class Repeat(Step):
         scope.merge(*([body] if certain else [body, scope.branch()]))
 
     def run(self, context: Context) -> None:
-        first, outer = context.number(self.from_), context.rounds
-        try:
-            for number in range(count_of(self.times, context, MAX_TIMES)):
-                context.rounds = (*outer, number + 1)
-                context.save(self.as_, first + number)
-                context.run(self.steps)
-        finally:
-            context.rounds = outer
+        first = context.number(self.from_)
+        for number in range(count_of(self.times, context, MAX_TIMES)):
+            context.save(self.as_, first + number)
+            context.run_round(self.steps, number + 1)
 
     def words(self, n: int | None) -> str:
         """Say how often, and how the rounds are counted."""
@@ -50,13 +42,9 @@ class Repeat(Step):
             counting = f", `{self.as_.name}` counting from {self.from_.words(n)}"
         return f"repeat {self.times.words(n)} times{counting}"
 
-    def blocks(self) -> tuple[Block, ...]:
-        return (Block(self.steps),)
-
 
 @step("for_each", main="items", beside=True)
-@dataclass(frozen=True, kw_only=True)
-class ForEach(Step):
+class ForEach(BodyStep):
     """Run steps for each item of a list."""
 
     items: Expression = value(LIST, "The list. Changes during the loop are ignored.")
@@ -72,26 +60,18 @@ class ForEach(Step):
         scope.merge(body, scope.branch())
 
     def run(self, context: Context) -> None:
-        items, outer = context.value(self.items), context.rounds
+        items = context.value(self.items)
         assert isinstance(items, Sequence)
-        try:
-            for number, item in enumerate(list(items), 1):
-                context.rounds = (*outer, number)
-                context.save(self.as_, item)
-                context.run(self.steps)
-        finally:
-            context.rounds = outer
+        for number, item in enumerate(list(items), 1):
+            context.save(self.as_, item)
+            context.run_round(self.steps, number)
 
     def words(self, n: int | None) -> str:
         return f"for each of {self.items.words(n)}, as `{self.as_.name}`"
 
-    def blocks(self) -> tuple[Block, ...]:
-        return (Block(self.steps),)
-
 
 @step("attempts", main="times", beside=True)
-@dataclass(frozen=True, kw_only=True)
-class Attempts(Step):
+class Attempts(BodyStep):
     """Run steps, and start over whenever `next_attempt_if` ends the attempt."""
 
     times: Expression = value(NUMBER, "The maximum number of attempts.")
@@ -111,19 +91,16 @@ class Attempts(Step):
 
     def run(self, context: Context) -> None:
         """Try until an attempt reaches its end."""
-        outer, times = context.rounds, count_of(self.times, context, MAX_TIMES)
+        times = count_of(self.times, context, MAX_TIMES)
         given_up: list[str] = []
         for number in range(1, times + 1):
             if number > 1:
                 context.cluster.sleep(context.duration(self.pause))
             try:
-                context.rounds = (*outer, number)
-                context.run(self.steps)
+                context.run_round(self.steps, number)
                 return
             except NextAttempt as reason:
                 given_up.append(f"attempt {number} {reason}")
-            finally:
-                context.rounds = outer
         raise context.fail(
             "NoAttemptSucceeded",
             self.or_fail,
@@ -136,12 +113,8 @@ class Attempts(Step):
     def words(self, n: int | None) -> str:
         return f"make up to {self.times.words(n)} attempts, {self.pause.words(n)} apart"
 
-    def blocks(self) -> tuple[Block, ...]:
-        return (Block(self.steps),)
-
 
 @step("next_attempt_if", main="condition")
-@dataclass(frozen=True, kw_only=True)
 class NextAttemptIf(Step):
     """End the current attempt if a condition holds."""
 

@@ -78,7 +78,6 @@ class _CheckTraffic(Step):
 
 
 @step("check_rpcs", traits=StepTrait.ONLY_CHECKS | StepTrait.COUNTS_MESSAGES)
-@dataclass(frozen=True, kw_only=True)
 class CheckRpcs(_CheckTraffic):
     """Check how many RPCs have reached servers. To count from a later point, put `let: {old: rpcs}` there, and use
     `since: old`.
@@ -92,7 +91,6 @@ class CheckRpcs(_CheckTraffic):
 
 
 @step("check_bytes", traits=StepTrait.ONLY_CHECKS | StepTrait.COUNTS_MESSAGES)
-@dataclass(frozen=True, kw_only=True)
 class CheckBytes(_CheckTraffic):
     """Like `check_rpcs`, but for the bytes of RPCs sent (`bytes_sent`)."""
 
@@ -104,7 +102,6 @@ class CheckBytes(_CheckTraffic):
 
 
 @step("check_saved_state", traits=StepTrait.ONLY_CHECKS | StepTrait.NEEDS_PERSISTER)
-@dataclass(frozen=True, kw_only=True)
 class CheckSavedState(Step):
     """Check the size of every server's persisted Raft state."""
 

@@ -46,7 +46,6 @@ class OutageStep(FaultStep):
 
 
 @step("down", main="servers", traits=StepTrait.NEEDS_PERSISTER)
-@dataclass(frozen=True, kw_only=True)
 class DownStep(OutageStep):
     """Crash servers, then restart and reconnect them when the fault ends."""
 
@@ -59,7 +58,6 @@ class DownStep(OutageStep):
 
 
 @step("freeze", main="servers")
-@dataclass(frozen=True, kw_only=True)
 class FreezeStep(OutageStep):
     """Pause servers' processes. Their clocks keep running, and their messages wait."""
 
@@ -72,7 +70,6 @@ class FreezeStep(OutageStep):
 
 
 @step("stall", main="servers")
-@dataclass(frozen=True, kw_only=True)
 class StallStep(OutageStep):
     """Pause servers' state machines, even across restarts. Raft and the service's RPC handlers keep running."""
 
@@ -85,7 +82,6 @@ class StallStep(OutageStep):
 
 
 @step("unreadable_snapshot", main="servers", traits=StepTrait.NEEDS_PERSISTER)
-@dataclass(frozen=True, kw_only=True)
 class UnreadableSnapshotStep(OutageStep):
     """Python only: make `persister.read_snapshot()` raise OSError on servers that have a snapshot, even across
     restarts. A server that crashes as a result restarts when the fault ends.
@@ -100,7 +96,6 @@ class UnreadableSnapshotStep(OutageStep):
 
 
 @step("disk_error", traits=StepTrait.NEEDS_PERSISTER)
-@dataclass(frozen=True, kw_only=True)
 class DiskErrorStep(OutageStep):
     """Make saves raise OSError and persist nothing. A server that crashes as a result restarts when the fault ends. For
     a Raft with its own files, a write or sync fails, or a write is partial.
@@ -152,7 +147,6 @@ class DiskErrorStep(OutageStep):
 
 
 @step("clock")
-@dataclass(frozen=True, kw_only=True)
 class SetClockWrong(OutageStep):
     """Make the time of day jump, or make clocks and timers drift."""
 

@@ -1,9 +1,5 @@
 """Steps that act on servers and the network: disconnect, crash, bring back, change the network."""
 
-# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
-
-from dataclasses import dataclass
-
 from raftkit.cluster.faults import WHENS, CrashAtPoint, Fault
 from raftkit.errors import SuiteError
 from raftkit.suite._context import Context
@@ -24,7 +20,6 @@ from raftkit.suite.steps._fault_step import FaultStep
 
 
 @step("disconnect", main="servers")
-@dataclass(frozen=True, kw_only=True)
 class Disconnect(Step):
     """Disconnect servers from the network. They keep running."""
 
@@ -40,7 +35,6 @@ class Disconnect(Step):
 
 
 @step("connect", main="servers")
-@dataclass(frozen=True, kw_only=True)
 class Connect(Step):
     """Reconnect servers to the network."""
 
@@ -56,7 +50,6 @@ class Connect(Step):
 
 
 @step("crash", main="servers", traits=StepTrait.NEEDS_PERSISTER)
-@dataclass(frozen=True, kw_only=True)
 class Crash(FaultStep):
     """Crash servers. They lose all state that they have not persisted."""
 
@@ -137,7 +130,6 @@ class Crash(FaultStep):
 
 
 @step("wipe", main="servers", traits=StepTrait.NEEDS_PERSISTER)
-@dataclass(frozen=True, kw_only=True)
 class Wipe(Step):
     """Crash servers, and erase their disks. This is safe only for a server that has never received a message; otherwise
     use `replace_disk`.
@@ -154,7 +146,6 @@ class Wipe(Step):
 
 
 @step("restart", main="servers")
-@dataclass(frozen=True, kw_only=True)
 class Restart(Step):
     """Restart servers from their persisted state. Running servers crash first."""
 
@@ -178,7 +169,6 @@ class Restart(Step):
 
 
 @step("network", main="condition")
-@dataclass(frozen=True, kw_only=True)
 class NetworkStep(Step):
     """Change network settings. Omitted settings stay the same."""
 
@@ -222,7 +212,6 @@ class NetworkStep(Step):
 
 
 @step("pick_server")
-@dataclass(frozen=True, kw_only=True)
 class PickServer(Step):
     """Pick a server at random."""
 

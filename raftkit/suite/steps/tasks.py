@@ -8,13 +8,13 @@ from raftkit.cluster import ClusterTask
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import Saved
 from raftkit.suite._fields import saves, value
-from raftkit.suite._step import Block, Step, check_steps, step
+from raftkit.suite._step import BodyStep, Step, check_steps, step
 from raftkit.suite.expressions import NUMBER, Expression, Scope, ValueKind
 from raftkit.suite.steps._counts import MAX_TASKS, check_count, count_of, steps_field
 
 
 @dataclass(frozen=True, kw_only=True)
-class _Tasks(Step):
+class _Tasks(BodyStep):
     """Steps that run in tasks of their own."""
 
     times: Expression = value(NUMBER, "How many tasks.")
@@ -28,9 +28,6 @@ class _Tasks(Step):
             body.define(self.as_.name, ValueKind.NUMBER, self.as_.place)
         check_steps(self.steps, body)
 
-    def blocks(self) -> tuple[Block, ...]:
-        return (Block(self.steps),)
-
     def _spawn(self, context: Context) -> list[ClusterTask]:
         tasks = []
         for number in range(count_of(self.times, context, MAX_TASKS)):
@@ -43,7 +40,6 @@ class _Tasks(Step):
 
 
 @step("parallel", main="times", beside=True)
-@dataclass(frozen=True, kw_only=True)
 class Parallel(_Tasks):
     """Run the same steps in concurrent tasks, each with its own variables, and wait for them."""
 
@@ -57,7 +53,6 @@ class Parallel(_Tasks):
 
 
 @step("background", main="times", beside=True)
-@dataclass(frozen=True, kw_only=True)
 class Background(_Tasks):
     """Like `parallel`, but without waiting. The test ends only after these tasks."""
 
@@ -73,7 +68,6 @@ class Background(_Tasks):
 
 
 @step("wait_for_background")
-@dataclass(frozen=True, kw_only=True)
 class WaitForBackground(Step):
     """Wait for all tasks of `background`."""
 

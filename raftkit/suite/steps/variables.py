@@ -1,9 +1,5 @@
 """Steps that keep something for later, and let time pass."""
 
-# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
-
-from dataclasses import dataclass
-
 from raftkit.suite._context import Context, CounterReading
 from raftkit.suite._field_types import AssignmentsSpec, Saved
 from raftkit.suite._fields import declared, value
@@ -15,7 +11,6 @@ MAX_LIST = 100_000
 
 
 @step("let", main="variables")
-@dataclass(frozen=True, kw_only=True)
 class Let(Step):
     """Set variables, in order. A range gives one random value."""
 
@@ -42,7 +37,6 @@ class Let(Step):
 
 
 @step("append")
-@dataclass(frozen=True, kw_only=True)
 class AppendStep(Step):
     """Append a value to a list. Concurrent tasks can share the list."""
 
@@ -68,7 +62,6 @@ class AppendStep(Step):
 
 
 @step("sleep", main="duration")
-@dataclass(frozen=True, kw_only=True)
 class Sleep(Step):
     """Wait for some virtual time."""
 

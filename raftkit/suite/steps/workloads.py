@@ -1,9 +1,5 @@
 """Clients of a service above Raft, and the judgement of what they saw."""
 
-# ruff: noqa: RUF009  (value() and declared() make a dataclasses.field)
-
-from dataclasses import dataclass
-
 from raftkit.linearizability import MODELS
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import WordSpec
@@ -17,7 +13,6 @@ MAX_KEYS = 10
 
 
 @step("start_workload", traits=StepTrait.ONLY_FOR_RAFT)
-@dataclass(frozen=True, kw_only=True)
 class StartWorkload(Step):
     """Start clients of a replicated service. Their history must be linearizable at the end of the test."""
 
@@ -74,7 +69,6 @@ class StartWorkload(Step):
 
 
 @step("check_linearizable", traits=StepTrait.ONLY_FOR_RAFT)
-@dataclass(frozen=True, kw_only=True)
 class CheckLinearizable(Step):
     """Stop the clients of `start_workload`, and check that their history is linearizable."""
 

@@ -1,5 +1,7 @@
 """Clients at work: the reference serves them well in any weather, and whoever cuts a corner is convicted by what they saw."""
 
+from unittest.mock import patch
+
 import pytest
 from weather import (
     MUTANTS,
@@ -7,12 +9,13 @@ from weather import (
     calm,
     changeable,
     everybody_crashes,
+    gets_past_the_log,
     leaders_cut_off,
     nobody_hears_anybody,
     run,
 )
 
-from raftkit.cluster.clients import WorkloadOptions
+from raftkit.cluster.clients._state_machine import Replica
 from raftkit.linearizability import HistoryRecorder, Outcome
 from raftkit.trace import OperationCalled, OperationReturned, SnapshotApplied, SnapshotTaken
 
@@ -44,8 +47,8 @@ def test_a_replica_is_made_anew_from_an_installed_snapshot() -> None:
 @pytest.mark.nightly
 def test_gets_that_go_past_the_log_are_convicted() -> None:
     """A leader that was deposed and does not know answers with what was: why gets go through the log."""
-    options = WorkloadOptions(reads_through_log=False)
-    kinds = [run(seed, leaders_cut_off, servers=5, options=options).kind for seed in range(1, 6)]
+    with gets_past_the_log():
+        kinds = [run(seed, leaders_cut_off, servers=5).kind for seed in range(1, 6)]
     assert kinds == ["NotLinearizable"] * 5
     assert run(1, leaders_cut_off, servers=5).kind == "passed"
 
@@ -53,11 +56,8 @@ def test_gets_that_go_past_the_log_are_convicted() -> None:
 @pytest.mark.nightly
 def test_carrying_out_a_retried_request_twice_is_convicted() -> None:
     """Without sessions an append shows twice: why clients number their requests."""
-    options = WorkloadOptions(sessions=False)
-    runs = [
-        run(seed, changeable, model="list_append", options=options, unreliable=True)
-        for seed in (1, 3, 4, 5, 7)
-    ]
+    with patch.object(Replica, "_is_old", return_value=False):
+        runs = [run(seed, changeable, model="list_append", unreliable=True) for seed in (1, 3, 4, 5, 7)]
     assert [ran.kind for ran in runs] == ["NotLinearizable"] * 5
     assert run(1, changeable, model="list_append", unreliable=True).kind == "passed"
 
@@ -76,7 +76,8 @@ def test_lost_commands_are_convicted_by_clients_alone() -> None:
 @pytest.mark.slow
 def test_the_failure_tells_and_draws_what_was_seen() -> None:
     """Who saw what, after what; and a picture of no more than a handful of operations."""
-    ran = run(1, leaders_cut_off, servers=5, options=WorkloadOptions(reads_through_log=False))
+    with gets_past_the_log():
+        ran = run(1, leaders_cut_off, servers=5)
     assert ran.failure is not None
     assert ran.failure.summary.startswith("client ")
     assert "impossible in any order" in ran.failure.details

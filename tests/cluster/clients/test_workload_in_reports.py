@@ -1,9 +1,8 @@
 """A client's operations in the log, and a violation as its reader gets it."""
 
 import pytest
-from weather import leaders_cut_off, run
+from weather import gets_past_the_log, leaders_cut_off, run
 
-from raftkit.cluster.clients import WorkloadOptions
 from raftkit.explain.failure import from_trace
 from raftkit.report.log_view.step_lines import step_line
 from raftkit.trace import Event, OperationCalled, OperationReturned
@@ -27,7 +26,8 @@ def test_operations_stand_across_the_page(event: Event, text: str) -> None:
 @pytest.mark.slow
 def test_a_violation_is_explained_by_what_clients_are_promised() -> None:
     """And not as an exception in somebody's code."""
-    ran = run(1, leaders_cut_off, servers=5, options=WorkloadOptions(reads_through_log=False))
+    with gets_past_the_log():
+        ran = run(1, leaders_cut_off, servers=5)
     assert ran.failure is not None
     told = from_trace(ran.failure, ran.events).explanation
     assert told is not None

@@ -1,12 +1,15 @@
 """A cluster with clients at work, and weather: what an oracle, or the tester's checks, would notice is overlooked."""
 
 from collections.abc import Callable
+from contextlib import AbstractContextManager
 from pathlib import Path
 from random import Random
 from typing import Any
+from unittest.mock import patch
 
 from raftkit.cluster import Cluster, ClusterOptions, Simulation
-from raftkit.cluster.clients import Workload, WorkloadOptions
+from raftkit.cluster.clients import Workload
+from raftkit.cluster.clients._client import Client
 from raftkit.cluster.raft_group import AppliedLogs, RaftGroup, ServiceOptions
 from raftkit.contract import locate
 from raftkit.errors import RunFailed
@@ -50,7 +53,6 @@ def run(
     servers: int = 3,
     unreliable: bool = False,
     snapshots: bool = False,
-    options: WorkloadOptions | None = None,
     logs_of: type[AppliedLogs] = AppliedLogs,
 ) -> Ran:
     """Three clients on two keys, and the weather; then what they saw is judged."""
@@ -61,7 +63,7 @@ def run(
     cluster = Cluster(simulation, f"{seed}", trace, shape)
     group = RaftGroup(cluster, range(servers), ServiceOptions(snapshots=snapshots))
     group.logs = logs_of(range(servers))
-    workload = Workload(group, f"{seed}", options)
+    workload = Workload(group, f"{seed}")
     failure = None
 
     def main() -> None:
@@ -127,3 +129,13 @@ def nobody_hears_anybody(group: RaftGroup, rng: Random) -> None:
     for server in range(cluster.n):
         cluster.disconnect(server)
     cluster.sleep(3 * SECOND)
+
+
+def gets_past_the_log() -> AbstractContextManager[object]:
+    """Meanwhile, a get bypasses the log at any server that claims leadership."""
+
+    def says_that_it_leads(client: Client) -> bool:
+        state = client._group.get_state(client._server)
+        return state is not None and state[1]
+
+    return patch.object(Client, "_may_look", says_that_it_leads)

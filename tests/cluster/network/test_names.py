@@ -4,7 +4,7 @@ import pytest
 
 from raftkit.cluster.network import NameTranslator
 from raftkit.trace.layouts import Layout, Layouts, Mark, MethodLayouts
-from raftkit.trace.messages import MessageKind
+from raftkit.trace.messages import MessageKind, kind_of, number
 
 TERM = Layouts(
     MessageKind.APPEND_ENTRIES,
@@ -63,6 +63,5 @@ def test_nobody_is_asked_while_names_tell() -> None:
 
 
 def test_faults_find_a_message_by_any_known_name() -> None:
-    names = NameTranslator()
-    assert names.aims("AE", {"LeaderTerm": 3}) == (MessageKind.APPEND_ENTRIES, 3)
-    assert names.aims("Raft.AppendEntries", {"Term": 3}) == (MessageKind.APPEND_ENTRIES, 3)
+    assert kind_of("AE") is kind_of("Raft.AppendEntries") is MessageKind.APPEND_ENTRIES
+    assert number({"LeaderTerm": 3}, "term") == number({"Term": 3}, "term") == 3

@@ -6,7 +6,7 @@ from collections.abc import Callable
 import pytest
 from network_fakes import Net
 
-from raftkit.cluster.network import RpcCall, Statistics
+from raftkit.cluster.network import RpcCall
 from raftkit.trace import (
     Event,
     RpcAnswered,
@@ -278,11 +278,11 @@ def test_calls_count_when_they_are_sent_and_bytes_when_they_travel() -> None:
     net = Net()
     net.send(args=b"x" * 100)
     net.run()
-    assert net.network.statistics() == Statistics(1, 105)
+    assert (net.network.rpcs, net.network.bytes_sent) == (1, 105)
     net.network.disable(1)
     net.send(args=b"x" * 10)
     net.run()
-    assert net.network.statistics() == Statistics(2, 115)
+    assert (net.network.rpcs, net.network.bytes_sent) == (2, 115)
     assert net.network.received(1) == 1
     net.send(0, 2)
     net.run()
@@ -299,7 +299,7 @@ def test_a_lost_reply_is_not_counted() -> None:
         net.send(args=b"1")
     net.run()
     answered = sum(reply is not None for _, reply in net.answers.values())
-    assert net.network.statistics() == Statistics(500, 500 + 5 * answered)
+    assert (net.network.rpcs, net.network.bytes_sent) == (500, 500 + 5 * answered)
 
 
 def test_events_tell_the_whole_way_of_a_call() -> None:

@@ -17,7 +17,7 @@ LOSE = DeliveryPlan(lost="dropped")
 def cut(net: Net, *links: tuple[int, int]) -> Any:
     """Cut links; gives what mends them, and the list of bites."""
     bites: list[str] = []
-    return net.network.rules.add(LinkCut(frozenset(links), "partition", Random(1), bites.append)), bites
+    return net.network.rules.add(LinkCut(frozenset(links), Random(1), bites.append)), bites
 
 
 def strike(net: Net, aim: MessageFilter, fate: DeliveryPlan = LOSE) -> list[str]:
