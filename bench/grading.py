@@ -73,7 +73,7 @@ def wrong_grades(students: list[Student], table: str, failed: dict[str, set[str]
 
 def failed_tests(out: Path) -> dict[str, set[str]]:
     """By student, from the gradebook."""
-    from raftkit.commands.grade import read_gradebook
+    from raftkit.commands.grade.gradebook import read_gradebook
 
     book = read_gradebook(out)
     return {

@@ -15,9 +15,7 @@ MARK = "<!-- made by: python -m raftkit.trace._events_table -->\n"
 def events_table() -> str:
     """Every event: its name in the trace, its fields, and what it means, as a Markdown table."""
     lines = ["| event | fields | meaning |", "| --- | --- | --- |"]
-    for cls in vars(_events).values():
-        if not (isinstance(cls, type) and issubclass(cls, _events.Event)) or cls is _events.Event:
-            continue
+    for cls in _events.EVENTS:
         fields = ", ".join(
             f"`{field.name}`" for field in msgspec.structs.fields(cls) if field.name != "at_ns"
         )

@@ -158,11 +158,7 @@ def _lines(file: BinaryIO, name: str) -> Iterator[bytes]:
 
 # --- one line ---
 
-_KINDS = {
-    cls.__struct_config__.tag: cls
-    for cls in vars(_events).values()
-    if isinstance(cls, type) and issubclass(cls, Event) and cls is not Event
-}
+_KINDS = {kind.__struct_config__.tag: kind for kind in _events.EVENTS}
 _decode = msgspec.json.Decoder(Union[tuple(_KINDS.values())]).decode  # noqa: UP007 (made at run time)
 _decode_any = msgspec.json.Decoder().decode
 

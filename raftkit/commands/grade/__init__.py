@@ -7,27 +7,3 @@ because the host was starved or broken, is reported to the grader and costs no p
 
 The package knows nothing of the command line, and runs submissions through :mod:`raftkit.runner` only.
 """
-
-from raftkit.commands.grade.execution.fingerprint import GradeError
-from raftkit.commands.grade.gradebook import (
-    Gradebook,
-    PartGrade,
-    RunGrade,
-    StudentGrade,
-    TestGrade,
-    Visibility,
-    read_gradebook,
-)
-from raftkit.commands.grade.output._visibility import redact_for_student
-
-__all__ = [
-    "GradeError",
-    "Gradebook",
-    "PartGrade",
-    "RunGrade",
-    "StudentGrade",
-    "TestGrade",
-    "Visibility",
-    "read_gradebook",
-    "redact_for_student",
-]

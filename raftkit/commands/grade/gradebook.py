@@ -515,3 +515,11 @@ def read_gradebook(folder: Path) -> Gradebook:
     """
     stored = msgspec.json.decode((folder / BOOK_FILE).read_bytes())
     return msgspec.convert(upgrade_gradebook(stored), Gradebook)
+
+
+def gradebook_if_readable(folder: Path) -> Gradebook | None:
+    """Like :func:`read_gradebook`, but return None if the file is missing or damaged."""
+    try:
+        return read_gradebook(folder)
+    except (OSError, msgspec.DecodeError, UnicodeDecodeError):
+        return None

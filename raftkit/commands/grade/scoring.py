@@ -21,9 +21,7 @@ from raftkit.commands.grade.execution.apart_comparison import ApartComparison, c
 from raftkit.commands.grade.execution.counted_runs import CountedRuns, counted_runs
 from raftkit.commands.grade.execution.evidence import (
     KeptRun,
-    clock_of,
     evidence_folder,
-    go_version_of,
     kept_run,
     localize_signature,
     own_failure,
@@ -49,7 +47,7 @@ from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmis
 from raftkit.commands.grade.total_time import Overrun, find_overruns
 from raftkit.commands.grade.unwritten_parts import with_unwritten
 from raftkit.errors import Refusal
-from raftkit.model import SECOND, RunMode, Verdict
+from raftkit.model import SECOND, Clock, RunMode, Verdict
 from raftkit.report.reported_result import repeat_command
 from raftkit.runs.batch.record.run_folder import repeat_gotest
 from raftkit.runs.options import gotest_options, run_options
@@ -325,15 +323,16 @@ class Grader:
             prepared.mode(self._mode), isolate=False, apart=self._mode.apart and not line.comparison
         )
         repeat = repeat_command([command(test)], prepared.implementation, seed, run_options(limits, mode))
+        recipe = kept_run(folder).recipe if test.test.lab or prepared.implementation.endswith(".go") else None
         if test.test.lab:
             repeat = repeat_gotest(
                 test.test.id,
                 _package(prepared, test.test.lab),
                 seed,
                 limits,
-                course_mode(mode, clock_of(folder), calm=self._rubric.calm),
+                course_mode(mode, recipe.mode.clock if recipe else Clock.VIRTUAL, calm=self._rubric.calm),
             )
-        go = go_version_of(folder) if prepared.implementation.endswith(".go") else ""
+        go = recipe.implementation.go if recipe and prepared.implementation.endswith(".go") else ""
         return f"env GOTOOLCHAIN={go} {repeat}" if go else repeat  # the student's Go may be another
 
     def _repeat_overrun(self, prepared: UnpackedSubmission, overrun: Overrun) -> str:

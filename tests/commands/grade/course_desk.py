@@ -7,8 +7,9 @@ from pathlib import Path
 from course_model import COPIES, SECOND_TEST
 from grade_fakes import FakePool
 
-from raftkit.commands.grade import grading, read_gradebook, session
+from raftkit.commands.grade import grading, session
 from raftkit.commands.grade.execution.worker import GradingOutcome
+from raftkit.commands.grade.gradebook import read_gradebook
 from raftkit.commands.grade.output import session_output
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.same_code import SameCode

@@ -7,8 +7,9 @@ import pytest
 from grade_fakes import RUBRIC, FakePool, Killed, graded, hand_in_texts
 
 from raftkit.cli.commands import run
-from raftkit.commands.grade import read_gradebook, redact_for_student
+from raftkit.commands.grade.gradebook import read_gradebook
 from raftkit.commands.grade.output import write_student
+from raftkit.commands.grade.output._visibility import redact_for_student
 from raftkit.support.paths import impls_dir
 
 ALL = range(100)

@@ -13,11 +13,10 @@ import pytest
 from grade_fakes import RUBRIC, FakePool, Killed, graded, hand_in_texts
 
 from raftkit.cli.commands import run
-from raftkit.commands.grade import read_gradebook
 from raftkit.commands.grade.audit import USUAL_SHARE, audit_summary, claimable_seeds, least_chance
 from raftkit.commands.grade.execution.journal import GradingJournal
 from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask
-from raftkit.commands.grade.gradebook import CheatOdds, StudentGrade
+from raftkit.commands.grade.gradebook import CheatOdds, StudentGrade, read_gradebook
 from raftkit.commands.grade.grading import Grading
 from raftkit.commands.grade.rubric import Rubric
 from raftkit.commands.grade.rubric.reader import load_rubric

@@ -13,8 +13,8 @@ import pytest
 from grade_fakes import FakePool
 
 from raftkit.cli.commands import run
-from raftkit.commands.grade import StudentGrade, gradescope_autograder
-from raftkit.commands.grade.gradebook import PartGrade, RunGrade, TestGrade, Visibility
+from raftkit.commands.grade import gradescope_autograder
+from raftkit.commands.grade.gradebook import PartGrade, RunGrade, StudentGrade, TestGrade, Visibility
 from raftkit.commands.grade.gradescope_autograder import fitted, grade_one, results_so_far
 from raftkit.commands.grade.grading import TRUSTED
 from raftkit.commands.grade.rubric.reader import load_rubric

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from grade_fakes import RUBRIC, FakePool
 
-from raftkit.commands.grade import Gradebook, StudentGrade
+from raftkit.commands.grade.gradebook import Gradebook, StudentGrade
 from raftkit.commands.grade.grading import Grading
 from raftkit.commands.grade.output import write_class
 from raftkit.commands.grade.people.decisions import START, Decisions

@@ -8,7 +8,7 @@ import pytest
 from changing_course import TESTS, CodePool, Course, grade
 
 from raftkit.cli.commands import run
-from raftkit.commands.grade import read_gradebook
+from raftkit.commands.grade.gradebook import read_gradebook
 
 OUT = Path("grades")
 

@@ -15,7 +15,8 @@ from typer.testing import CliRunner
 from waiting import wait_for
 
 from raftkit.cli import app
-from raftkit.commands.grade import GradeError, read_gradebook
+from raftkit.commands.grade.execution.fingerprint import GradeError
+from raftkit.commands.grade.gradebook import read_gradebook
 from raftkit.explain.server_names import short_headline
 from raftkit.worlds.sandbox import Isolation, Level, isolation_here
 

@@ -8,7 +8,14 @@ from xml.etree import ElementTree
 import msgspec
 import pytest
 
-from raftkit.commands.grade import Gradebook, PartGrade, RunGrade, StudentGrade, TestGrade, Visibility
+from raftkit.commands.grade.gradebook import (
+    Gradebook,
+    PartGrade,
+    RunGrade,
+    StudentGrade,
+    TestGrade,
+    Visibility,
+)
 from raftkit.commands.grade.gradescope_autograder import results_so_far
 from raftkit.commands.grade.output._gradescope import gradescope_results
 from raftkit.commands.grade.output._junit import junit_report

@@ -5,7 +5,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from raftkit.commands.grade import (
+from raftkit.commands.grade.gradebook import (
     Gradebook,
     PartGrade,
     RunGrade,
@@ -13,8 +13,8 @@ from raftkit.commands.grade import (
     TestGrade,
     Visibility,
     read_gradebook,
-    redact_for_student,
 )
+from raftkit.commands.grade.output._visibility import redact_for_student
 from raftkit.model import Failure, Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature
 

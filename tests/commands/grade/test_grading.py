@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from grade_fakes import RUBRIC, FakePool, Killed, graded, hand_in_texts
 
-from raftkit.commands.grade import GradeError
+from raftkit.commands.grade.execution.fingerprint import GradeError
 from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask
 from raftkit.commands.grade.output.question_lines import brief_lines
 from raftkit.commands.grade.output.summary import class_lines

@@ -4,8 +4,7 @@ import json
 
 import pytest
 
-from raftkit.commands.grade import GradeError
-from raftkit.commands.grade.execution.fingerprint import read_fingerprint
+from raftkit.commands.grade.execution.fingerprint import GradeError, read_fingerprint
 from raftkit.commands.grade.execution.journal import read_journal
 from raftkit.errors import Refusal
 from raftkit.stored.decisions import upgrade_record

@@ -12,8 +12,8 @@ from course_model import DAY, DUE, CourseModel, Work
 from older_grading import STORED, write_older_class
 from small_course import write
 
-from raftkit.commands.grade import read_gradebook
 from raftkit.commands.grade.execution.fingerprint import GradeError
+from raftkit.commands.grade.gradebook import read_gradebook
 from raftkit.commands.grade.people.stamps import files_stamp
 from raftkit.commands.grade.submissions.archives import PackedFile
 from raftkit.commands.grade.submissions.submission import Attempt, Submission, submission_at

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from raftkit.cli.commands import run
-from raftkit.commands.grade import read_gradebook
 from raftkit.commands.grade.course_tests.graded_copy import lay_out
+from raftkit.commands.grade.gradebook import read_gradebook
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.submission import prepare, submission_at
 from raftkit.contract import locate

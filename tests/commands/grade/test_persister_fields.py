@@ -8,8 +8,8 @@ from raftkit_command import run_raftkit
 from small_course import make_course, raft, write
 
 from raftkit.cli.commands import run
-from raftkit.commands.grade import read_gradebook
 from raftkit.commands.grade.course_tests.graded_copy import lay_out
+from raftkit.commands.grade.gradebook import read_gradebook
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.submission import prepare, submission_at
 from raftkit.support.paths import impls_dir

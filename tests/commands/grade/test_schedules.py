@@ -12,7 +12,9 @@ from grade_fakes import END, FakePool, graded, hand_in_texts
 from typer.testing import CliRunner
 
 from raftkit.cli import app
-from raftkit.commands.grade import GradeError, gradescope_autograder, grading, read_gradebook, session
+from raftkit.commands.grade import gradescope_autograder, grading, session
+from raftkit.commands.grade.execution.fingerprint import GradeError
+from raftkit.commands.grade.gradebook import read_gradebook
 from raftkit.commands.grade.rubric import GradedTest, reader
 from raftkit.errors import RaftkitError, SuiteError
 from raftkit.model import CHECKS, MACHINE_FAULT, SIMULATOR_VERSION, Verdict

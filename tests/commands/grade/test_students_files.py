@@ -15,7 +15,8 @@ import yaml
 from grade_fakes import FakePool
 
 from raftkit.cli.commands import run
-from raftkit.commands.grade import StudentGrade, Visibility, read_gradebook, session
+from raftkit.commands.grade import session
+from raftkit.commands.grade.gradebook import StudentGrade, Visibility, read_gradebook
 from raftkit.model import SECOND
 
 STUDENTS = {"21": "Zelda Quirk", "22": "Yusuf Plover", "23": "Xenia Wombat", "24": "Walt Jackdaw"}

@@ -9,8 +9,8 @@ from grade_fakes import FakePool, graded, hand_in_texts
 from raftkit_command import run_raftkit
 
 from raftkit.cli.commands import run
-from raftkit.commands.grade import read_gradebook
 from raftkit.commands.grade.execution.worker import GradingWorker
+from raftkit.commands.grade.gradebook import read_gradebook
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.suite_trial import RAFT_DESIGNS, SERVICE_DESIGNS, SuiteTrials, Trial
 from raftkit.contract import locate

@@ -14,7 +14,7 @@ import pytest
 from grade_fakes import FakePool, hand_in_texts, prose_of
 
 from raftkit.cli.commands import run
-from raftkit.commands.grade import read_gradebook
+from raftkit.commands.grade.gradebook import read_gradebook
 from raftkit.commands.grade.output.question_lines import brief_lines
 from raftkit.commands.grade.output.summary import student_line
 from raftkit.commands.grade.people.decision_lines import yaml_text

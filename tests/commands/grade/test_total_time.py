@@ -11,8 +11,7 @@ from packages import ROOT, needs_go
 from raftkit_command import run_raftkit
 from small_course import make_course, raft, write
 
-from raftkit.commands.grade import read_gradebook
-from raftkit.commands.grade.gradebook import OverTotalLimit
+from raftkit.commands.grade.gradebook import OverTotalLimit, read_gradebook
 from raftkit.commands.grade.output import write_student
 from raftkit.commands.grade.output.summary import class_lines
 from raftkit.errors import SuiteError

@@ -7,8 +7,7 @@ import pytest
 from changing_course import CodePool, Course, InterruptedPool, grade
 from msgspec.structs import replace
 
-from raftkit.commands.grade import read_gradebook
-from raftkit.commands.grade.gradebook import Suspicion
+from raftkit.commands.grade.gradebook import Suspicion, read_gradebook
 from raftkit.commands.grade.grading import Grading
 from raftkit.support.exit_codes import Exit
 

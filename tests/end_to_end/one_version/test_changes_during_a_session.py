@@ -17,7 +17,7 @@ from packages import ROOT, needs_go
 from raftkit_command import run_raftkit
 from waiting import is_alive, wait_for
 
-from raftkit.commands.grade import read_gradebook
+from raftkit.commands.grade.gradebook import read_gradebook
 from raftkit.support.exit_codes import Exit
 
 pytestmark = pytest.mark.slow

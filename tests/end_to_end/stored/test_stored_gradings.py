@@ -8,7 +8,8 @@ import pytest
 from graded_course import GRADE, SIMULATOR_OF_RELEASE, STORED, write_course
 
 from raftkit.cli.commands import run
-from raftkit.commands.grade import read_gradebook, session
+from raftkit.commands.grade import session
+from raftkit.commands.grade.gradebook import read_gradebook
 from raftkit.model import SIMULATOR_VERSION
 
 RELEASES = list(SIMULATOR_OF_RELEASE)

@@ -3,8 +3,15 @@
 from functools import cache
 from pathlib import Path
 
-from raftkit.commands.grade import Gradebook, PartGrade, RunGrade, StudentGrade, TestGrade, Visibility
 from raftkit.commands.grade.execution.evidence import own_failure
+from raftkit.commands.grade.gradebook import (
+    Gradebook,
+    PartGrade,
+    RunGrade,
+    StudentGrade,
+    TestGrade,
+    Visibility,
+)
 from raftkit.commands.grade.output.pages import class_page
 from raftkit.commands.grade.people.decisions import Decisions
 from raftkit.commands.grade.question import GradeQuestion

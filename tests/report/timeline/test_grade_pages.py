@@ -22,8 +22,8 @@ from example_classes import (
     write_class_page,
 )
 
-from raftkit.commands.grade import StudentGrade, Visibility
 from raftkit.commands.grade.execution.evidence import own_failure
+from raftkit.commands.grade.gradebook import StudentGrade, Visibility
 from raftkit.commands.grade.output._gradescope import gradescope_results
 from raftkit.commands.grade.output.pages import write_student_page
 from raftkit.model import Code, Failure, SourceLine

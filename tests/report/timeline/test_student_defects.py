@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from example_classes import book, failed, graded, student, write_class_page
 
-from raftkit.commands.grade import TestGrade
+from raftkit.commands.grade.gradebook import TestGrade
 from raftkit.commands.grade.output.pages import write_student_page
 from raftkit.commands.grade.output.pages._failure_groups import student_problems
 from raftkit.course import names

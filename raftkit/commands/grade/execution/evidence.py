@@ -20,7 +20,7 @@ from raftkit.commands.grade.submissions.layers import spec_for
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.course.editions import shared_name
 from raftkit.errors import ContractError, NoSuchRun
-from raftkit.model import SECOND, Clock, Failure, Limits, NotJudged, Result, RunMode, Verdict
+from raftkit.model import SECOND, Failure, Limits, NotJudged, Result, RunMode, Verdict
 from raftkit.report.failure.source_listing import find_file, with_files
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.gotest.tracing.tracer import saved_outline
@@ -148,18 +148,6 @@ def stored_result(folder: Path) -> Result | None:
         )
     except (OSError, NoSuchRun, msgspec.DecodeError, UnicodeDecodeError):
         return None
-
-
-def go_version_of(folder: Path) -> str:
-    """The version of Go that built the run in a folder; empty if that is not known."""
-    run = kept_run(folder).recipe
-    return run.implementation.go if run else ""
-
-
-def clock_of(folder: Path) -> Clock:
-    """The clock of the run in a folder."""
-    run = kept_run(folder).recipe
-    return run.mode.clock if run else Clock.VIRTUAL
 
 
 def kept_run(folder: Path) -> KeptRun:

@@ -309,13 +309,9 @@ class GradingJournal(KnownRuns):
         self._lines[_key(line)] = line
         self._note_difference(line)
 
-    @contextlib.contextmanager
-    def closing(self) -> Iterator[None]:
-        """Close the journal in the end."""
-        try:
-            yield
-        finally:
-            self._journal.close()
+    def close(self) -> None:
+        """Close the file."""
+        self._journal.close()
 
 
 def _difference(earlier: JournalEntry, result: Result) -> str:

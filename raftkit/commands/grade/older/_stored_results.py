@@ -16,7 +16,13 @@ from raftkit.commands.grade.execution.fingerprint import (
 )
 from raftkit.commands.grade.execution.journal import JournalEntry, KnownRuns, key_of, read_journal
 from raftkit.commands.grade.execution.run_conditions import RunConditions, run_conditions
-from raftkit.commands.grade.gradebook import Gradebook, RunGrade, StudentGrade, read_gradebook, sum_points
+from raftkit.commands.grade.gradebook import (
+    Gradebook,
+    RunGrade,
+    StudentGrade,
+    gradebook_if_readable,
+    sum_points,
+)
 from raftkit.commands.grade.grading import TRUSTED, VERSIONS
 from raftkit.commands.grade.people.decision_record import record_keys
 from raftkit.commands.grade.people.decisions import Decisions
@@ -66,10 +72,9 @@ def stored_results_in(folders: Sequence[Path]) -> list[StoredResults]:
     found = []
     for folder, fingerprint in zip(folders, fingerprints, strict=True):
         name = relative_path(str(folder))
-        try:
-            book = read_gradebook(folder)
-        except (OSError, msgspec.DecodeError, UnicodeDecodeError):
-            raise RunsNeeded(f"the grades in {name} cannot be read") from None
+        book = gradebook_if_readable(folder)
+        if book is None:
+            raise RunsNeeded(f"the grades in {name} cannot be read")
         if not book.is_complete or book.schedule != fingerprint.schedule:
             raise RunsNeeded(f"the grading run in {name} is not finished")
         found.append(StoredResults(folder, fingerprint, book))

@@ -7,14 +7,13 @@ today's download, unless the old folder is joined.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
 from pathlib import Path
 
 import msgspec
 
 from raftkit.commands.grade.execution.fingerprint import GradeError
 from raftkit.commands.grade.execution.journal import read_journal
-from raftkit.commands.grade.gradebook import Gradebook, StudentGrade, read_gradebook
+from raftkit.commands.grade.gradebook import Gradebook, StudentGrade, gradebook_if_readable
 from raftkit.commands.grade.people.stamps import with_subject
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
@@ -122,9 +121,7 @@ def merged(records: Sequence[DecisionRecord]) -> DecisionRecord:
 
 
 def _record_in(folder: Path, prepared: Sequence[UnpackedSubmission]) -> DecisionRecord:
-    book, file = None, folder / RECORD_FILE
-    with suppress(OSError, msgspec.DecodeError, UnicodeDecodeError):
-        book = read_gradebook(folder)
+    book, file = gradebook_if_readable(folder), folder / RECORD_FILE
     try:
         record = msgspec.convert(_stored_record(folder, book, prepared), DecisionRecord)
     except (msgspec.DecodeError, UnicodeDecodeError):

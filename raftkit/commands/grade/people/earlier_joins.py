@@ -7,9 +7,7 @@ and a corrected ``mine`` may come back as ``mine2``. Only the teacher knows whic
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
-import msgspec
-
-from raftkit.commands.grade.gradebook import read_gradebook
+from raftkit.commands.grade.gradebook import gradebook_if_readable
 from raftkit.commands.grade.people.decision import Decision
 from raftkit.commands.grade.people.decision_files import DecisionFiles, with_joined
 from raftkit.commands.grade.people.decision_record import record_keys
@@ -43,10 +41,10 @@ def maybe_withdrawn(files: DecisionFiles, people: Sequence[Person]) -> Iterator[
 
 
 def _graded_in(folder: Path, people: Sequence[Person]) -> list[Person]:
-    try:
-        keys = {key for grade in read_gradebook(folder).students for key in record_keys(grade)}
-    except (OSError, msgspec.DecodeError, UnicodeDecodeError):
+    book = gradebook_if_readable(folder)
+    if book is None:
         return []  # the join itself refuses a folder that is no grading
+    keys = {key for grade in book.students for key in record_keys(grade)}
     return [person for person in people if keys.intersection(record_keys(person))]
 
 

@@ -166,11 +166,10 @@ def _raise(error: OSError) -> None:
 
 def _file(path: Path, name: str) -> PackedFile:
     found = path.lstat()
-    return PackedFile(name, _opener(path), found.st_size, not stat.S_ISREG(found.st_mode))
-
-
-def _opener(path: Path) -> Callable[[], IO[bytes]]:
-    return lambda: os.fdopen(os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK), "rb")
+    flags = os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK
+    return PackedFile(
+        name, lambda: os.fdopen(os.open(path, flags), "rb"), found.st_size, not stat.S_ISREG(found.st_mode)
+    )
 
 
 def _is_plain(file: IO[bytes]) -> bool:

@@ -10,8 +10,8 @@ import pytest
 from dask_cluster import LocalDaskCluster
 from waiting import wait_for
 
-from raftkit.commands.grade import read_gradebook
 from raftkit.commands.grade.execution.worker import GradingTask, GradingWorker
+from raftkit.commands.grade.gradebook import read_gradebook
 from raftkit.runs.batch.dask import ClusterError
 from raftkit.runs.batch.dask.pool import DaskPool
 from raftkit.worlds.sandbox import Level, isolation_here
