@@ -235,7 +235,7 @@ def test_messages_are_told_whatever_published_labs_call_their_fields() -> None:
     args = {"LeaderTerm": 4, "PreLogIndex": 7, "PrevLogTerm": 3, "NewEntries": [1, 2], "commit": 6}
     call, reply = (1, 0, 1, "Raft.AE"), {"FollowerTerm": 5, "Accept": False}
     events = [RpcSent(0, *call, 9, args), RpcReplied(0, *call, 9, reply), RpcAnswered(0, *call)]
-    (line,) = (line for line in events_to_lines(events) if line.call)
+    (line,) = (line for line in events_to_lines(events) if line.target is not None)
     assert (line.topic, line.text) == ("LOG1", "AppendEntries T4 prev=7/3 +2 entries commit=6")
     assert (line.fate, line.is_good) == ("✗ refused, T5 is newer 0.0 ms", False)
 

@@ -94,20 +94,17 @@ def command_junit_xml(
     cases = [replace(case, output="\n\n".join(notes.pop((case.classname, case.name), ()))) for case in cases]
     if side := ending.side_failure:
         outcome = JunitOutcome("failure", side.title, escape_commands("\n".join(side.lines())))
-        cases = [
-            *cases,
-            JunitCase(classname="raftkit", name="learning the names", seconds=0, outcome=outcome),
-        ]
+        cases.append(JunitCase(classname="raftkit", name="learning the names", seconds=0, outcome=outcome))
     if refusal := ending.go_test_refusal:
         text = escape_commands("\n".join(remark_lines(refusal, "error: ")))
         outcome = JunitOutcome("failure", GO_TEST_REFUSES, text)
-        cases = [*cases, JunitCase(classname="raftkit", name="go test", seconds=0, outcome=outcome)]
+        cases.append(JunitCase(classname="raftkit", name="go test", seconds=0, outcome=outcome))
     is_red = any(case.outcome and case.outcome.tag != "skipped" for case in cases)
     if ending.exit_code is not Exit.PASSED and not is_red:
         message = f"{ending.word}: {', '.join(count_texts(ending.counts.shown))}"
         text = escape_commands(ending.refusal or "\n".join((*ending.excused_parts, *ending.troubles)))
         outcome = JunitOutcome("error", message, text)
-        cases = [*cases, JunitCase(classname="raftkit", name="the whole run", seconds=0, outcome=outcome)]
+        cases.append(JunitCase(classname="raftkit", name="the whole run", seconds=0, outcome=outcome))
     began = datetime.now().astimezone() - timedelta(seconds=seconds)
     return junit_xml(
         title,

@@ -6,7 +6,7 @@ some seconds of virtual time, after which it is shown as unanswered and its fate
 
 from collections import deque
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from weakref import WeakKeyDictionary
 
 from raftkit.explain.wording import brief_reply, brief_request, copy_text, safe
@@ -61,24 +61,12 @@ def events_to_lines(events: Iterable[Event | None]) -> Iterator[Line]:
     yield from teller.all()
 
 
-@dataclass(slots=True)
-class _OpenLine:
-    """The line of a request, or of a copy of it, whose fate is not known yet.
-
-    Attributes:
-        was_shown: Whether it could wait no longer. Its fate then gets a line of its own.
-    """
-
-    line: Line
-    was_shown: bool = False
-
-
 class _Story:
     def __init__(self) -> None:
-        self._held: deque[tuple[Line, _OpenLine | None]] = deque()
+        self._held: deque[Line] = deque()
         self._calls = CallReader()
         self._states = Servers()
-        self._open: WeakKeyDictionary[Call | Handling, _OpenLine] = WeakKeyDictionary()
+        self._open: WeakKeyDictionary[Call | Handling, Line] = WeakKeyDictionary()
         self._leaders: dict[int | None, int] = {}
         self._lives = Lifelines()
         self._servers = 0  # if there are clerks, too
@@ -103,15 +91,15 @@ class _Story:
         if type(event) is MembersRead and not event.is_new:  # each server is asked five times a second
             return
         line = step_line(event, self._servers)
-        if self._held and join(self._held[-1][0], line):
+        if self._held and join(self._held[-1], line):
             return
         if line.term is None and line.server is not None:
             line.term = self._states[line.server].term
         self._hold(line)
 
-    def _hold(self, line: Line, waiting: _OpenLine | None = None) -> None:
+    def _hold(self, line: Line) -> None:
         line.life, line.servers = self._lives.text, self._servers
-        self._held.append((line, waiting))
+        self._held.append(line)
 
     def _state_line(self, at_ns: int, server: int) -> Line:
         state = self._states[server]
@@ -139,13 +127,11 @@ class _Story:
             case RpcDelivered():
                 _show_stage(waiting, "handler runs")
             case RpcReplied():
-                _show_stage(
-                    waiting, f"{_answer(waiting.line, handling)[0]}, reply on its way".removeprefix(", ")
-                )
+                _show_stage(waiting, f"{_answer(waiting, handling)[0]}, reply on its way".removeprefix(", "))
             case RpcDropped():
                 _show_stage(waiting, safe(f"{event.lost} lost"))
             case RpcAnswered():
-                answer, is_good = _answer(waiting.line, handling)
+                answer, is_good = _answer(waiting, handling)
                 parts = "✓" if is_good else "✗", answer, _duration(event.at_ns - call.sent_ns)
                 self._settle(waiting, event.at_ns, " ".join(filter(None, parts)), is_good)
             case RpcFailed():
@@ -167,14 +153,13 @@ class _Story:
             self._settle(waiting, event.at_ns, fate, is_good)
 
     def _begin(self, about: Call | Handling, line: Line, stage: str) -> None:
-        self._open[about] = waiting = _OpenLine(line)
+        self._open[about] = line
         line.is_settled = line.is_good = False
-        _show_stage(waiting, stage)
-        self._hold(line, waiting)
+        _show_stage(line, stage)
+        self._hold(line)
 
-    def _settle(self, waiting: _OpenLine, at_ns: int, fate: str, is_good: bool) -> None:
-        line = waiting.line
-        if waiting.was_shown:
+    def _settle(self, line: Line, at_ns: int, fate: str, is_good: bool) -> None:
+        if line.was_shown:
             line = Line(at_ns, line.topic, line.text, LineStyle.PLAIN, line.server, line.target, line.term)
             self._hold(line)
         line.fate, line.is_good, line.is_settled = fate, is_good, True
@@ -189,32 +174,30 @@ class _Story:
     def _ready(self) -> Iterator[Line]:
         held = self._held
         while held:
-            line = held[0][0]
-            may_wait = held[-1][0].at_ns - line.at_ns < HELD_NS and len(held) < HELD_LINES
+            line = held[0]
+            may_wait = held[-1].at_ns - line.at_ns < HELD_NS and len(held) < HELD_LINES
             if (not line.is_settled and may_wait) or (len(held) == 1 and may_grow(line)):
                 return
             yield self._take_first()
 
     def _take_first(self) -> Line:
-        line, waiting = self._held.popleft()
-        if waiting is not None and not line.is_settled:
-            line.is_settled = waiting.was_shown = True
+        line = self._held.popleft()
+        if not line.is_settled:
+            line.is_settled = line.was_shown = True
         return line
 
 
 def _request_line(call: Call) -> Line:
     topic = _HEARTBEAT_TOPIC if is_shown_as_heartbeat(call) else _TOPICS[call.kind]
-    line = Line(
+    return Line(
         call.sent_ns, topic, brief_request(call), LineStyle.PLAIN, call.source, call.target, call.term
     )
-    line.call = call.request.call
-    return line
 
 
-def _show_stage(waiting: _OpenLine, stage: str) -> None:
+def _show_stage(waiting: Line, stage: str) -> None:
     """Say how far a call has come, in case its line cannot wait for more."""
-    if not waiting.line.is_settled:
-        waiting.line.fate = f"… {stage}"
+    if not waiting.is_settled:
+        waiting.fate = f"… {stage}"
 
 
 def _answer(line: Line, handling: Handling | None) -> tuple[str, bool]:

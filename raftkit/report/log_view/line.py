@@ -66,7 +66,7 @@ class Line:
         fate: What became of an RPC.
         is_good: Whether that is what the caller hoped for.
         is_settled: Whether the fate is known.
-        call: The RPC's number, or 0.
+        was_shown: Whether it could wait no longer for its fate. That then gets a line of its own.
         is_timed: Whether the line itself said when it happened.
         run: Indexes and commands that were applied, one after the other.
         change: What the test did to the servers in ``changed``, such as ``cut off``.
@@ -87,7 +87,7 @@ class Line:
     fate: str = ""
     is_good: bool = True
     is_settled: bool = True
-    call: int = 0
+    was_shown: bool = False
     is_timed: bool = True
     run: list[tuple[int, str]] = field(default_factory=list)
     change: str = ""

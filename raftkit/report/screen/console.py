@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 from zlib import crc32
 
@@ -141,32 +142,24 @@ INDENT = "    "
 """Before each line of a failure."""
 
 
+@dataclass(eq=False)
 class Console:
-    """Prints a run as it goes. Results must come in suite order."""
+    """Prints a run as it goes. Results must come in suite order.
 
-    def __init__(
-        self,
-        screen: Screen,
-        *,
-        implementation: str,
-        seeds: Sequence[int],
-        quiet: bool,
-        storms_last: bool = False,
-        in_full: bool = False,
-        missing: Collection[str] = (),
-        height: int | None = None,
-        planned: Planned | None = None,
-    ) -> None:
-        """``in_full`` shows the first failure of each defect in full, as soon as it comes. ``height`` is in rows."""
-        self._height = height
-        self._planned = planned or {}
-        self._screen = screen
-        self._implementation = implementation
-        self._seeds = seeds
-        self.is_quiet = quiet
-        self._missing = missing
-        self._storms_last = storms_last
-        self._in_full = in_full
+    ``in_full`` shows the first failure of each defect in full, as soon as it comes. ``height`` is in rows.
+    """
+
+    screen: Screen
+    implementation: str
+    seeds: Sequence[int]
+    quiet: bool
+    storms_last: bool = False
+    in_full: bool = False
+    missing: Collection[str] = ()
+    height: int | None = None
+    planned: Planned = field(default_factory=dict)
+
+    def __post_init__(self) -> None:
         self._failures: list[ReportedResult] = []
         self._places: dict[tuple[str, int, str], int] = {}
         """The places of the failures, by test, seed and folder."""
@@ -186,17 +179,17 @@ class Console:
     def first_line(self, seeds_text: str, why: str) -> None:
         """Say what is tested and with which seed, before anything else."""
         note = f"   ({why})" if why else ""
-        self._screen.line(f"raftkit: {sanitize_line(self._implementation)}   {seeds_text}{note}", "bold")
+        self.screen.line(f"raftkit: {sanitize_line(self.implementation)}   {seeds_text}{note}", "bold")
 
     def started(self, test: str, part: str, title: str) -> None:
         """Name a test before its log lines; its result then comes without the name."""
-        if not self.is_quiet and self._headed != test:
-            self._screen.line(heading(part, title))
+        if not self.quiet and self._headed != test:
+            self.screen.line(heading(part, title))
             self._headed = test
 
     def log(self, at_ns: int, author: str, topic: str, text: str, fields: dict[str, str]) -> None:
         """Print a line that the implementation logged."""
-        self._screen.line(log_line(at_ns, author, topic, text, fields), topic_style(topic))
+        self.screen.line(log_line(at_ns, author, topic, text, fields), topic_style(topic))
 
     def result(
         self, record: ReportedResult, *, in_full: bool = False, is_explained_later: bool = False
@@ -210,8 +203,8 @@ class Console:
         if result.hidden_log_level is not UNSET:
             self._repeat_by_hidden_level.setdefault(result.hidden_log_level, record.repeat)
         if result.app_variables and not self._covered:
-            for line in () if self.is_quiet else variable_lines(result.app_variables):
-                self._screen.line(line)
+            for line in () if self.quiet else variable_lines(result.app_variables):
+                self.screen.line(line)
         if result.app_variables and not (self._covered and APP_PART_UNREAD in result.app_variables):
             self._covered = covered_lines(result.app_variables)
         warnings = [with_argument(warning, record.argument) for warning in result.warnings]
@@ -224,20 +217,20 @@ class Console:
         is_new = has_failed and self._add_failure(record)
         if has_failed and is_explained_later:
             self._unexplained.add(len(self._failures) - 1)
-        if self.is_quiet and result.verdict.is_fine:
+        if self.quiet and result.verdict.is_fine:
             return
         # These come test by test, not seed by seed.
-        is_last = self._storms_last and comes_last(result.part, result.id)
+        is_last = self.storms_last and comes_last(result.part, result.id)
         if not is_last:
             self._show_seed(result.seed)
         if self._headed != result.id:
-            self._screen.line(heading(result.part, result.title))
+            self.screen.line(heading(result.part, result.title))
         # The further seeds of such a test share this heading.
         self._headed = result.id if is_last else ""
-        self._screen.line(lab_output.ending(result), _STYLES.get(result.verdict, "bold red"))
+        self.screen.line(lab_output.ending(result), _STYLES.get(result.verdict, "bold red"))
         if result.verdict is Verdict.NOT_APPLICABLE and result.failure is not None:
-            self._screen.line(f"    {sanitize_line(result.failure.summary)}")
-        elif is_new and (in_full or self._in_full) and not is_explained_later:
+            self.screen.line(f"    {sanitize_line(result.failure.summary)}")
+        elif is_new and (in_full or self.in_full) and not is_explained_later:
             self._print_in_full(record)
 
     def explained(self, record: ReportedResult, *, in_full: bool = False) -> None:
@@ -248,20 +241,20 @@ class Console:
         self._failures[place] = record
         for warning in record.result.warnings:
             self.warn(with_argument(warning, record.argument))
-        is_wanted = place in self._unexplained and (in_full or self._in_full)
+        is_wanted = place in self._unexplained and (in_full or self.in_full)
         self._unexplained.discard(place)
         if is_wanted and _key(record) not in map(_key, self._failures[:place]):
-            self._screen.line(heading(record.result.part, record.result.title))
+            self.screen.line(heading(record.result.part, record.result.title))
             self._print_in_full(record)
 
     def _print_in_full(self, record: ReportedResult) -> None:
         from raftkit.report.failure.failure_layout import failure_text
         from raftkit.report.failure.source_listing import line_style
 
-        width = self._screen.width
+        width = self.screen.width
         text = failure_text(record, width and width - len(INDENT))
         for line in text.split("\n"):
-            self._screen.line(f"{INDENT}{line}".rstrip(), line_style(line))
+            self.screen.line(f"{INDENT}{line}".rstrip(), line_style(line))
 
     def _add_failure(self, record: ReportedResult) -> bool:
         """Return whether it is the first of its defect."""
@@ -276,7 +269,7 @@ class Console:
         """Print a sentence for the reader, once."""
         if text not in self._warned:
             self._warned.add(text)
-            self._screen.line(f"warning: {sanitize_line(text)}", "yellow")
+            self.screen.line(f"warning: {sanitize_line(text)}", "yellow")
 
     def summary(
         self,
@@ -301,23 +294,23 @@ class Console:
             from raftkit.report.defects import find_defects
 
             defects = find_defects(self._failures)
-        self._screen.close()
-        if not self.is_quiet and any(result.servers for result in results):
-            self._screen.line(LEGEND, "dim")
+        self.screen.close()
+        if not self.quiet and any(result.servers for result in results):
+            self.screen.line(LEGEND, "dim")
         for line in durations:
-            self._screen.line(line)
-        if self._in_full and self._repeat_by_hidden_level:
+            self.screen.line(line)
+        if self.in_full and self._repeat_by_hidden_level:
             level, repeat = min(self._repeat_by_hidden_level.items())
             for line in hidden_lines_note(level, f"{repeat} -v"):
-                self._screen.line(line, "yellow")
+                self.screen.line(line, "yellow")
         last = last_line(
             ending,
             results,
-            self._implementation,
+            self.implementation,
             seeds,
             wall_seconds,
             cpu_seconds,
-            self._missing,
+            self.missing,
             checks.count_texts,
         )
         is_clean = not (self._failures or checks.findings)
@@ -329,42 +322,42 @@ class Console:
             checked = checks.extent.lines(is_clean=is_clean)
             publish_run(
                 last,
-                [*table(results, self._planned, ending), *unchecked, *remarks, *checked, *ending.notes],
+                [*table(results, self.planned, ending), *unchecked, *remarks, *checked, *ending.notes],
                 defects,
                 findings=finding_annotations(checks, ending),
             )
         if ending.has_failure or self._failures or checks.findings or ending.skipped_checks:
-            last = in_one_row(last, self._screen.width)
+            last = in_one_row(last, self.screen.width)
         below = [*(self._covered if ending.has_passed else ()), *next_step.splitlines()]
-        if checks.extent.reason or not self.is_quiet:
-            below[:0] = checks.extent.screen_lines(is_clean=is_clean, width=self._screen.width)
+        if checks.extent.reason or not self.quiet:
+            below[:0] = checks.extent.screen_lines(is_clean=is_clean, width=self.screen.width)
         if self._failures:
             for line in ending.notes:  # the last screen belongs to the first defect
-                self._screen.line(line, "yellow")
+                self.screen.line(line, "yellow")
             self._print_defects(results, ending, defects, checks, [*below, last])
         else:
             below += ending.notes
             self._print_notes(results, ending)
             self._print_findings(checks, [*below, last])
         for line in below:
-            self._screen.line(line)
-        self._screen.line(last, ending.style)
+            self.screen.line(line)
+        self.screen.line(last, ending.style)
 
     def _print_notes(self, results: Sequence[Result], ending: CommandEnding) -> None:
         """Print the table, what was not judged, and the remarks."""
-        is_whole = bool(results) and not self.is_quiet
+        is_whole = bool(results) and not self.quiet
         if is_whole:
-            self._screen.line("")
+            self.screen.line("")
         if is_whole and len(_parts(results)) > 1:  # the row of a single part would repeat the last line
-            for line in [*table(results, self._planned, ending), ""]:
-                self._screen.line(line)
+            for line in [*table(results, self.planned, ending), ""]:
+                self.screen.line(line)
         self._print_warnings_of_passes()
         unchecked = UncheckedSummary(result.not_judged for result in results).lines() if is_whole else []
         remarks = RemarksTold(result.remarks for result in results).lines(ending.go_test_refusal)
         for line in [*unchecked, *remarks]:
-            self._screen.line(line, "yellow")
-        if is_whole and (printed := sum(result.printed_lines for result in results)) and not self._in_full:
-            self._screen.line(f"the implementation printed {printed:,} lines; -v shows them")
+            self.screen.line(line, "yellow")
+        if is_whole and (printed := sum(result.printed_lines for result in results)) and not self.in_full:
+            self.screen.line(f"the implementation printed {printed:,} lines; -v shows them")
 
     def _print_warnings_of_passes(self) -> None:
         for warning in self._warnings_of_passes:
@@ -377,9 +370,9 @@ class Console:
         from raftkit.report.checks.finding_text import closing_findings, with_style
         from raftkit.report.screen.last_screen import COLUMNS
 
-        width = self._screen.width or COLUMNS
-        for line in closing_findings(checks.findings, checks.runs, below, width, is_verbose=self._in_full):
-            self._screen.line(*with_style(line))
+        width = self.screen.width or COLUMNS
+        for line in closing_findings(checks.findings, checks.runs, below, width, is_verbose=self.in_full):
+            self.screen.line(*with_style(line))
 
     def _print_defects(
         self,
@@ -395,28 +388,26 @@ class Console:
         from raftkit.report.failure.source_listing import line_style
         from raftkit.report.screen.last_screen import COLUMNS, closing_lines
 
-        screen = self._screen
-        if len({result.part for result in results}) > 1 and not self.is_quiet:
-            for line in ["", *table(results, self._planned)]:
+        screen = self.screen
+        if len({result.part for result in results}) > 1 and not self.quiet:
+            for line in ["", *table(results, self.planned)]:
                 screen.line(line)
         self._print_warnings_of_passes()
-        notes = [] if self.is_quiet else UncheckedSummary(result.not_judged for result in results).lines()
+        notes = [] if self.quiet else UncheckedSummary(result.not_judged for result in results).lines()
         if has_cause(defects[0].shown.failure):  # else the missing checks might have found one
             notes = notes[:2]
         notes += RemarksTold(result.remarks for result in results).headlines(ending.go_test_refusal)
-        if (printed := sum(result.printed_lines for result in results)) and not (
-            self._in_full or self.is_quiet
-        ):
+        if (printed := sum(result.printed_lines for result in results)) and not (self.in_full or self.quiet):
             notes.append(f"the implementation printed {printed:,} lines; -v shows them")
         for line in ["", *notes, ""] if notes else [""]:
             screen.line(line, "yellow")
-        reports, reminder = beside_defects(checks, defects, screen.width or COLUMNS, is_verbose=self._in_full)
+        reports, reminder = beside_defects(checks, defects, screen.width or COLUMNS, is_verbose=self.in_full)
         for line in reports:
             screen.line(*with_style(line))
         below = [*reminder, *below]
         more = more_lines(defects[0].shown)
         closing = closing_lines(
-            defects, ending.counts, [*more, *below], screen.width, self._height, is_verbose=self._in_full
+            defects, ending.counts, [*more, *below], screen.width, self.height, is_verbose=self.in_full
         )
         for line in [*closing, *more]:
             screen.line(line, "bold" if line and not line.startswith(" ") else line_style(line))
@@ -425,9 +416,9 @@ class Console:
 
     def _show_seed(self, seed: int) -> None:
         """With several seeds, say when the next one begins."""
-        if len(self._seeds) > 1 and seed != self._seed_shown:
+        if len(self.seeds) > 1 and seed != self._seed_shown:
             self._seed_shown = seed
-            self._screen.line(f"--- seed {seed}", "bold")
+            self.screen.line(f"--- seed {seed}", "bold")
 
 
 def _key(record: ReportedResult) -> tuple[str, ...]:

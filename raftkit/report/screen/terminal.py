@@ -3,7 +3,7 @@
 import os
 import sys
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any, Literal, Protocol, TextIO
+from typing import TYPE_CHECKING, Any, Literal, TextIO, TypeAlias
 
 from raftkit.course.names import rename_tests
 from raftkit.report.screen.color import should_color
@@ -12,30 +12,6 @@ from raftkit.support.workflow_commands import escape_commands
 
 if TYPE_CHECKING:
     from rich.console import Console
-
-
-class Screen(Protocol):
-    """Takes finished lines, and one that changes."""
-
-    is_broken: bool
-    """Whether the output has lost its reader, or cannot be written."""
-
-    @property
-    def width(self) -> int | None:
-        """Characters that a line has room for; None where there is no end."""
-        ...
-
-    def line(self, text: str, style: str = "") -> None:
-        """Print a line. ``style`` is a rich style, ignored where there are no colours."""
-        ...
-
-    def live(self, text: Callable[[], str]) -> None:
-        """Show, below all lines, what ``text`` says from now on, where that is possible."""
-        ...
-
-    def close(self) -> None:
-        """Take the live line away."""
-        ...
 
 
 class PlainScreen:
@@ -155,6 +131,10 @@ class TerminalScreen:
             except OSError:
                 self._break()
 
+
+Screen: TypeAlias = PlainScreen | TerminalScreen
+"""Takes finished lines, each with a rich style, and one line that changes. It ``is_broken`` once the output has lost
+its reader, or cannot be written."""
 
 _silenced: set[int] = set()
 """The descriptors that were redirected to the null device after they lost their reader."""

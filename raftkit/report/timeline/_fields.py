@@ -33,22 +33,11 @@ def fields_for_page(stored: FieldChanges, events: Sequence[Event]) -> list[dict[
 def _marks(
     stored: FieldChanges, history: FieldHistory, crashes: Sequence[tuple[int, ServerCrashed]]
 ) -> list[_Mark]:
-    marks = [
-        _Mark(
-            each.at_ns,
-            each.line,
-            escaped(each.new),
-            escaped(
-                ", ".join(
-                    filter(
-                        None,
-                        (change_text(each), place_text(stored, each), command_text(stored, each.command)),
-                    )
-                )
-            ),
-        )
-        for each in history.changes
-    ]
+    marks = []
+    for change in history.changes:
+        parts = change_text(change), place_text(stored, change), command_text(stored, change.command)
+        text = ", ".join(filter(None, parts))
+        marks.append(_Mark(change.at_ns, change.line, escaped(change.new), escaped(text)))
     marks += [_Mark(crash.at_ns, line, "", "") for line, crash in crashes if crash.server == history.server]
     # A server may restart at the moment of its crash. The crash, which has no value, is then the earlier one.
     marks.sort(key=lambda mark: (mark.at_ns, mark.line, bool(mark.value)))

@@ -162,19 +162,16 @@ def _answer(known: Failure) -> dict[str, Any]:
     """Return the cause as the console says it."""
     label, text = cause_of(known)
     rows = {"label": label, "text": text, "seen": seen_before_hint(known), "hint": added_hint(known)}
+    fields = fact_lines(known.fields[:MOST_FIELD_FACTS])
     if known.code is None:
-        return {
-            **rows,
-            "code": code_of(known),
-            "fields": fact_lines(known.fields[:MOST_FIELD_FACTS]),
-            "no_cause": NO_CAUSE if lacks_cause(known) else "",
-        }
+        no_cause = NO_CAUSE if lacks_cause(known) else ""
+        return {**rows, "code": code_of(known), "fields": fields, "no_cause": no_cause}
     source = msgspec.to_builtins(listing(known.code))
     return {
         **rows,
         "code": code_place(known.code),
         "source": source,
-        "fields": fact_lines(known.fields[:MOST_FIELD_FACTS]),
+        "fields": fields,
         "stack": stack_beside_code(known),
     }
 

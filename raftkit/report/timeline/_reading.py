@@ -31,41 +31,33 @@ def read_for_page(events: Sequence[Event]) -> dict[str, Any]:
     """Return the words of each event, and each change of a server's state."""
     history, clerks = TraceHistory(events), CallReader()  # a history leaves out the calls of clerks
     has_clerks = any(type(event) is TestBegan and event.clerks for event in events[:1])
-    words, states = _Words(history.size if has_clerks else sys.maxsize), _States(history)
+    servers = history.size if has_clerks else sys.maxsize
+    states = _States(history)
+    # Each text is stored once, and events have its number: most of a long trace is the same few heartbeats.
+    texts = {"": 0}
+    sentences: list[int] = []
+    labels: list[int] = []  # for the arrow that leaves at an event
+    methods: dict[str, str] = {}
     for number, event in enumerate(events):
         call, handling = history.call_of(event), history.handling_of(event)
         if call is None:
             call, handling = clerks.read(event), clerks.handling
-        words.add(event, call, handling)
-        states.add(number, event, call, handling)
-    return {
-        "texts": list(words.texts),
-        "sentences": words.sentences,
-        "labels": words.labels,
-        "methods": list(words.methods.items()),
-        "changes": states.changes,
-    }
-
-
-class _Words:
-    """Each text is stored once, and events have its number: most of a long trace is the same few heartbeats."""
-
-    def __init__(self, servers: int) -> None:
-        self._servers = servers
-        self.texts = {"": 0}
-        self.sentences: list[int] = []
-        self.labels: list[int] = []  # for the arrow that leaves at an event
-        self.methods: dict[str, str] = {}
-
-    def add(self, event: Event, call: Call | None, handling: Handling | None) -> None:
         label = ""
         if type(event) is RpcSent and call is not None:
-            label, self.methods[event.method] = brief_request(call, has_indexes=False), name_of(call)
+            label, methods[event.method] = brief_request(call, has_indexes=False), name_of(call)
         elif type(event) is RpcReplied and handling is not None and handling.call.kind is not None:
             label = brief_reply(handling)[0]
-        sentence = event_text(event, call, handling, servers=self._servers)
-        self.sentences.append(self.texts.setdefault(sentence, len(self.texts)))
-        self.labels.append(self.texts.setdefault(label, len(self.texts)))
+        sentence = event_text(event, call, handling, servers=servers)
+        sentences.append(texts.setdefault(sentence, len(texts)))
+        labels.append(texts.setdefault(label, len(texts)))
+        states.add(number, event, call, handling)
+    return {
+        "texts": list(texts),
+        "sentences": sentences,
+        "labels": labels,
+        "methods": list(methods.items()),
+        "changes": states.changes,
+    }
 
 
 class _States:

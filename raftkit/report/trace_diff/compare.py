@@ -8,7 +8,7 @@ logged or printed are passed over as long as nothing else differs: a difference 
 from collections import deque
 from collections.abc import Iterator
 from copy import deepcopy
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import islice
 from pathlib import Path
 from typing import Any
@@ -38,7 +38,7 @@ class FirstDifference:
     """
 
     chosen: dict[str, tuple[Any, Any]] = field(default_factory=dict)
-    common: list[Event] = field(default_factory=list)
+    common: deque[Event] = field(default_factory=lambda: deque(maxlen=COMMON_SHOWN))
     first: list[Event] = field(default_factory=list)
     second: list[Event] = field(default_factory=list)
     number: int = 0
@@ -58,7 +58,7 @@ def compare(first: str | Path, second: str | Path) -> FirstDifference | None:
         TraceError: One of them cannot be read.
     """
     with open_lines(first) as lines, open_lines(second) as others:
-        return _Comparison(_Side(lines, name_of(first)), _Side(others, name_of(second))).run()
+        return _first_difference(_Side(lines, name_of(first)), _Side(others, name_of(second)))
 
 
 class _Side:
@@ -87,65 +87,42 @@ class _Side:
             self.advance()
 
 
-class _Comparison:
-    def __init__(self, first: _Side, second: _Side) -> None:
-        self._first = first
-        self._second = second
-        self._common: deque[Event] = deque(maxlen=COMMON_SHOWN)
-        self._knowledge = TraceContext()
-        self._chosen: dict[str, tuple[Any, Any]] = {}
-        self._number = 0
-        self._logs: FirstDifference | None = None
+def _first_difference(first: _Side, second: _Side) -> FirstDifference | None:
+    so_far = FirstDifference()
+    in_logs: FirstDifference | None = None
+    while first.line or second.line:
+        if first.line == second.line or _is_alike(first.event, second.event, so_far):
+            assert first.event is not None
+            so_far.number += 1
+            so_far.common.append(first.event)
+            so_far.knowledge.note(first.event)
+            first.advance()
+            second.advance()
+        elif logged := [side for side in (first, second) if type(side.event) is Logged]:
+            if in_logs is None:
+                in_logs = replace(deepcopy(so_far), chosen=so_far.chosen, is_in_logs=True)
+                in_logs.first = [first.event] if first.event else []
+                in_logs.second = [second.event] if second.event else []
+            for side in logged:
+                side.advance()
+        else:
+            so_far.first = list(islice(first.rest(), AHEAD))
+            so_far.second = list(islice(second.rest(), AHEAD))
+            return so_far
+    return in_logs or (so_far if so_far.chosen else None)
 
-    def run(self) -> FirstDifference | None:
-        first, second = self._first, self._second
-        while first.line or second.line:
-            if first.line == second.line or self._is_alike(first.event, second.event):
-                self._note(first.event)
-                first.advance()
-                second.advance()
-            elif not self._pass_over_logs():
-                return self._parting(list(islice(first.rest(), AHEAD)), list(islice(second.rest(), AHEAD)))
-        return self._logs or (self._parting([], []) if self._chosen else None)
 
-    def _note(self, event: Event | None) -> None:
-        if event is not None:
-            self._number += 1
-            self._common.append(event)
-            self._knowledge.note(event)
-
-    def _is_alike(self, first: Event | None, second: Event | None) -> bool:
-        if first is None or second is None:
-            return False
-        if are_alike(first, second):
-            return True
-        match first, second:
-            case TestBegan(), TestBegan():
-                self._chosen |= {
-                    name: (getattr(first, name), getattr(second, name))
-                    for name in first.__struct_fields__
-                    if getattr(first, name) != getattr(second, name)
-                }
-                return True
+def _is_alike(first: Event | None, second: Event | None, so_far: FirstDifference) -> bool:
+    """The beginnings of two tests always count as alike. What differs in them is noted as chosen."""
+    if first is None or second is None:
         return False
-
-    def _pass_over_logs(self) -> bool:
-        """Go past a log line that only one of them has; say whether there was one."""
-        logged = [side for side in (self._first, self._second) if type(side.event) is Logged]
-        if logged and self._logs is None:
-            here = [[side.event] if side.event else [] for side in (self._first, self._second)]
-            self._logs = self._parting(*here)
-            self._logs.is_in_logs = True
-        for side in logged:
-            side.advance()
-        return bool(logged)
-
-    def _parting(self, first: list[Event], second: list[Event]) -> FirstDifference:
-        return FirstDifference(
-            chosen=self._chosen,
-            common=list(self._common),
-            first=first,
-            second=second,
-            number=self._number,
-            knowledge=deepcopy(self._knowledge),
-        )
+    if are_alike(first, second):
+        return True
+    if isinstance(first, TestBegan) and isinstance(second, TestBegan):
+        so_far.chosen |= {
+            name: (getattr(first, name), getattr(second, name))
+            for name in first.__struct_fields__
+            if getattr(first, name) != getattr(second, name)
+        }
+        return True
+    return False

@@ -5,6 +5,7 @@ first as a state that is no longer saved. So the run's next important event is s
 time.
 """
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 import msgspec
@@ -47,7 +48,7 @@ def describe_difference(parting: FirstDifference) -> DifferenceText:
     """Put a parting into words."""
     known = parting.knowledge
 
-    def lines(events: list[Event]) -> list[str]:
+    def lines(events: Iterable[Event]) -> list[str]:
         return [f"{seconds(event.at_ns):>11}  {describe_event(event, known)}" for event in events]
 
     return DifferenceText(

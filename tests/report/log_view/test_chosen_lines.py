@@ -44,7 +44,7 @@ def shown_topics(wanted: LogFilter, *events: Event) -> list[str]:
 def test_only_a_request_without_entries_is_a_heartbeat(method: str, args: dict[str, Any], topic: str) -> None:
     request = RpcSent(1, 1, 0, 1, method, 10, args)
 
-    (line,) = [line for line in events_to_lines([began(), request]) if line.call]
+    (line,) = [line for line in events_to_lines([began(), request]) if line.target is not None]
 
     assert line.topic == topic
     assert topic == "BEAT" or not line.text.startswith("heartbeat")

@@ -27,7 +27,7 @@ DUPLICATE = "duplicate of AppendEntries T4 +1 entry (sent at t=0.001s)"
 
 
 def test_logs_give_a_duplicate_its_own_line_where_it_arrives() -> None:
-    assert [(line.at_ns, line.words) for line in events_to_lines(EVENTS) if line.call] == [
+    assert [(line.at_ns, line.words) for line in events_to_lines(EVENTS) if line.target is not None] == [
         (MS, "S0 → S1 AppendEntries T4 +1 entry  ✓ success 94 ms"),
         (90 * MS, f"S0 → S1 {DUPLICATE}  ✓ success, reply not sent"),
     ]
@@ -36,7 +36,7 @@ def test_logs_give_a_duplicate_its_own_line_where_it_arrives() -> None:
 
 def test_a_request_that_outlives_its_call_is_shown_as_late_and_not_as_a_duplicate() -> None:
     events = [*EVENTS[:2], RpcFailed(5 * MS, *CALL, "timed out"), *EVENTS[5:7]]
-    assert [line.words for line in events_to_lines(events) if line.call][-1] == (
+    assert [line.words for line in events_to_lines(events) if line.target is not None][-1] == (
         "S0 → S1 late AppendEntries T4 +1 entry (sent at t=0.001s)  ✓ success, reply not sent"
     )
     assert "0.090s  from S0 late AppendEntries T4 +1 entry (sent at t=0.001s)" in shiviz_log(events)
