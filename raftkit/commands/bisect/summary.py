@@ -60,9 +60,7 @@ def _table(found: Comparison) -> Iterator[Line]:
     yield f"{'test':<{width}}{heading}", "dim"
     for name, test in listed:
         compared = test.compared
-        old, new = (
-            f"{format_count(rate.failed)} of {format_count(rate.of)}" for rate in (compared.old, compared.new)
-        )
+        old, new = _of(compared.old), _of(compared.new)
         fixed, broke, still = (format_count(len(cases)) for cases in (test.fixed, test.broke, test.still))
         has_failed = compared.old.failed or compared.new.failed
         change = f"  {compared.change}" if has_failed else ""

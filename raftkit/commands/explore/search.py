@@ -59,7 +59,8 @@ class Exploration:
     ) -> None:
         self._request = request
         self._sound = sound
-        self._bounds = bounds
+        self.bounds = bounds
+        """From the start of ``run`` on, they have the measured pace."""
         self._runner = TreeRunner(jobs, lambda: False)
         self._numbers = itertools.count()
         self._done = {line.story: line for line in read_journal(journal, DoneRun)}
@@ -68,11 +69,6 @@ class Exploration:
         """The number of strikes in each run of the current level."""
         self.runs = self.in_level = self.of_level = self.unjudged = 0
         """Runs so far; finished runs of the current level; all runs of that level; inconclusive runs."""
-
-    @property
-    def bounds(self) -> Bounds:
-        """The bounds, with the measured pace."""
-        return self._bounds
 
     def close(self) -> None:
         """Stop all runs, and close the journal."""
@@ -87,10 +83,10 @@ class Exploration:
             RaftkitError: A test ends early in every run, before anything is added to it.
         """
         self._runner.submit(self._check).result()
-        self._bounds = self._with_measured_timeouts()
-        orders = self._bounds.orders
+        self.bounds = self._with_measured_timeouts()
+        orders = self.bounds.orders
         stories = [Story(order=order) for order in orders]
-        stories += [Story(order=orders[0], first=first) for first in self._bounds.first_timeouts]
+        stories += [Story(order=orders[0], first=first) for first in self.bounds.first_timeouts]
         while stories:
             runs_before = self.runs
             self.strikes, self.in_level, self.of_level = len(stories[0].strikes), 0, len(stories)
@@ -107,8 +103,8 @@ class Exploration:
                 first = min(broken)
                 self.runs = runs_before + first + 1  # how many more were begun depends on the jobs
                 return broken[first]
-            if self.unjudged == self.runs and isinstance(self._bounds, TestSteps):
-                test = self._bounds.test
+            if self.unjudged == self.runs and isinstance(self.bounds, TestSteps):
+                test = self.bounds.test
                 raise RaftkitError(
                     f"no run of {test} reaches its end, even without added faults: first make this test pass with "
                     f"`raftkit test {test}`"
@@ -123,15 +119,15 @@ class Exploration:
 
     def _with_measured_timeouts(self) -> Bounds:
         """Measure the election timeouts: when the first and the last of isolated servers send their first RPC."""
-        _, events = self._runner.submit(self._run_with_trace, silent_tree(self._bounds.servers)).result()
+        _, events = self._runner.submit(self._run_with_trace, silent_tree(self.bounds.servers)).result()
         first: dict[int, int] = {}
         for event in events:
             if isinstance(event, RpcSent):
                 first.setdefault(event.source, event.at_ns)
         if not first:
-            return self._bounds
+            return self.bounds
         earliest_ns, latest_ns = min(first.values()), max(first.values())
-        return replace(self._bounds, pace_ms=pace_for(latest_ns), shortest_ms=shortest_for(earliest_ns))
+        return replace(self.bounds, pace_ms=pace_for(latest_ns), shortest_ms=shortest_for(earliest_ns))
 
     def _try(self, _: object, item: tuple[int, Story]) -> tuple[int, DoneRun | BrokenRun]:
         """In a pool thread: make a run, unless the journal has it."""
@@ -151,20 +147,20 @@ class Exploration:
         return number, done
 
     def _run(self, story: Story, *, wants_strikes: bool) -> tuple[Result, tuple[Strike, ...]]:
-        tree = story.tree(self._bounds)
+        tree = story.tree(self.bounds)
         if not wants_strikes:
             return self._runner.run(tree, self._request), ()
         result, events = self._run_with_trace(tree)
-        strikes = find_strikes(events, story, self._bounds) if self._may_get_a_fault(story) else []
+        strikes = find_strikes(events, story, self.bounds) if self._may_get_a_fault(story) else []
         if self._may_get_a_timeout(story):
-            strikes += find_other_timeouts(events, story, self._bounds)
+            strikes += find_other_timeouts(events, story, self.bounds)
         return result, tuple(sorted(strikes, key=lambda strike: strike.rank))
 
     def _may_get_a_fault(self, story: Story) -> bool:
-        return story.faults < self._bounds.faults and (self._bounds.all_timeouts or not story.first)
+        return story.faults < self.bounds.faults and (self.bounds.all_timeouts or not story.first)
 
     def _may_get_a_timeout(self, story: Story) -> bool:
-        return story.other_timeouts < self._bounds.later_timeouts
+        return story.other_timeouts < self.bounds.later_timeouts
 
     def _run_with_trace(self, tree: Tree) -> tuple[Result, list[Event]]:
         """Make a run, and repeat it if its process was lost: later runs are derived from all of its events."""
@@ -183,13 +179,13 @@ class Exploration:
         """Whether a sound implementation passes the same suite: a test that none can pass shows nothing."""
         if self._sound is None:
             return True
-        return not self._has_broken(self._runner.run(story.tree(self._bounds), self._sound))
+        return not self._has_broken(self._runner.run(story.tree(self.bounds), self._sound))
 
     def _has_broken(self, result: Result) -> bool:
         if not result.verdict.is_failure:
             return False
         kind = result.failure.kind if result.failure else ""
-        return not self._bounds.only_safety or is_unsafe(result.verdict, kind)
+        return not self.bounds.only_safety or is_unsafe(result.verdict, kind)
 
 
 def _until(broken: dict[int, BrokenRun], stories: Iterable[Story]) -> Iterator[tuple[int, Story]]:

@@ -14,7 +14,7 @@ from raftkit.commands.shrink.other_seeds import SeedSurvey, survey_seeds
 from raftkit.commands.shrink.output import keep_lines, page, repeat_line
 from raftkit.commands.shrink.passes import CUTS, is_smaller
 from raftkit.commands.shrink.search import Candidate, minimise
-from raftkit.commands.shrink.size import faults_of, measure, servers_of, size_change_text, steps_of
+from raftkit.commands.shrink.size import faults_of, servers_of, size_change_text, steps_of
 from raftkit.commands.shrink.suite_tree import Tree, isolate_test
 from raftkit.commands.shrink.tree_runner import TreeRunner
 from raftkit.commands.suite_output import check_suite_path, write_suite
@@ -66,9 +66,8 @@ class Shrinking:
         self.is_done = False
         """Whether the search has ended because no cut succeeds."""
         try:
-            self.best = self._failing(target, tree)
+            self.before = self.best = self._failing(target, tree)
             self.target = self._with_sound(target)
-            self.before = measure(self.best)
         except BaseException:
             self.close()
             raise
@@ -178,7 +177,7 @@ def run_shrink(options: ShrinkOptions) -> int:
             )
             if not was_interrupted:
                 survey = _try_other_seeds(screen, shrinking, jobs)
-            sizes = size_change_text(shrinking.before, measure(shrinking.best))
+            sizes = size_change_text(shrinking.before, shrinking.best)
             write_suite(path, page(shrinking.best, shrinking.target, survey, sizes=sizes, path=path))
             change = None if shrinking.is_done else guard.find_change()
             _last_lines(screen, shrinking, sizes, path, is_cut_short=was_interrupted or change is not None)

@@ -1,7 +1,6 @@
 """The size of a suite of one test: the measures that shrinking reduces, the most important first."""
 
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from collections.abc import Sequence
 from functools import lru_cache, partial
 
 from raftkit.commands.shrink.search import Candidate
@@ -70,11 +69,11 @@ def steps_of(tree: Tree) -> int:
 
 
 def _steps(steps: Tree, shared: Tree, servers: int) -> int:
+    return sum(_step(step, shared, servers) for step in steps)
+
+
+def _step(step: Tree, shared: Tree, servers: int) -> int:
     count = partial(_steps, shared=shared, servers=servers)
-    return sum(_step(step, shared, servers, count) for step in steps)
-
-
-def _step(step: Tree, shared: Tree, servers: int, count: Callable[[Tree], int]) -> int:
     if not isinstance(step, dict):
         return 1
     if "use" in step:
@@ -142,42 +141,16 @@ def duration_text(ns: int) -> str:
 # -- The size of a failing run, for display
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Measures:
-    """The size of a suite, and of its failing run.
-
-    Attributes:
-        steps: The steps taken, judging by the text; every round counts.
-        faults: The background faults.
-        lab_ns: Virtual time until it failed.
-        events: Lines of its trace.
-    """
-
-    steps: int
-    faults: int
-    servers: int
-    lab_ns: int
-    events: int
-
-
-def measure(failing: Candidate) -> Measures:
-    """Return the size of a candidate's suite and of its run."""
-    return Measures(
-        steps=steps_of(failing.tree),
-        faults=faults_of(failing.tree),
-        servers=servers_of(failing.tree),
-        lab_ns=failing.result.lab_ns,
-        events=failing.result.counted_events,
-    )
-
-
-def size_change_text(before: Measures, after: Measures) -> str:
+def size_change_text(before: Candidate, after: Candidate) -> str:
     """``14 steps → 3, 5 servers → 3, 22.1 s → 1.4 s, 3,412 events → 210``."""
-    changes = [
-        before.steps and f"{pluralize(before.steps, 'step')} → {after.steps:,}",
-        before.faults and f"{pluralize(before.faults, 'fault')} → {after.faults}",
-        before.servers and f"{pluralize(before.servers, 'server')} → {after.servers}",
-        f"{before.lab_ns / SECOND:.1f} s → {after.lab_ns / SECOND:.1f} s",
-        before.events and f"{before.events:,} events → {after.events:,}",
-    ]
-    return ", ".join(change for change in changes if change)
+    changes = []
+    if steps := steps_of(before.tree):
+        changes.append(f"{pluralize(steps, 'step')} → {steps_of(after.tree):,}")
+    if faults := faults_of(before.tree):
+        changes.append(f"{pluralize(faults, 'fault')} → {faults_of(after.tree)}")
+    if servers := servers_of(before.tree):
+        changes.append(f"{pluralize(servers, 'server')} → {servers_of(after.tree)}")
+    changes.append(f"{before.result.lab_ns / SECOND:.1f} s → {after.result.lab_ns / SECOND:.1f} s")
+    if events := before.result.counted_events:
+        changes.append(f"{events:,} events → {after.result.counted_events:,}")
+    return ", ".join(changes)

@@ -1,6 +1,6 @@
 """The kill matrix: which column convicts which mutant, after how many seeds, by which test, for which reason."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -165,7 +165,7 @@ class KillMatrix:
                 }
                 for column in self.columns
             ],
-            "survivors": _names(self.survivors),
+            "survivors": [mutant.name for mutant in self.survivors],
             "false_alarms": len(self.false_alarms),
             "mutants": [self._json_row(row) for row in self.rows],
         }
@@ -202,10 +202,6 @@ def _json_cell(each: Cell) -> dict[str, Any]:
         "kind": kill.kind,
         "summary": kill.summary,
     }
-
-
-def _names(mutants: Iterable[Mutant]) -> list[str]:
-    return [mutant.name for mutant in mutants]
 
 
 # -- Reading an earlier kill matrix, for --update

@@ -8,7 +8,7 @@ from raftkit.commands.zoo.columns import Column
 from raftkit.commands.zoo.matrix import Cell, cell
 from raftkit.commands.zoo.mutants import Mutant
 from raftkit.commands.zoo.run_journal import MutantTestRun, RunJournal, judge_digest
-from raftkit.model import Limits, Result, Verdict
+from raftkit.model import Limits, Verdict
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.repeating.one_version import SessionVersion, VersionGuard, suite_digests
@@ -96,9 +96,6 @@ class MutantRun:
             mode=self.column.mode,
         )
         result = child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
-        return self._journal_line(result, test)
-
-    def _journal_line(self, result: Result, test: Test) -> MutantTestRun:
         failure = result.failure
         return MutantTestRun(
             mutant=self.mutant.name,
