@@ -1,7 +1,6 @@
 """Decides what kind of mistake has let a crash harm a change of a file."""
 
 from enum import StrEnum
-from typing import NamedTuple
 
 from raftkit.model.file_changes import CrashedFolder, MadeChange
 from raftkit.model.files import FileChange, FolderOperation
@@ -21,31 +20,24 @@ class Loss(StrEnum):
     WRONG_ORDER = "wrong_order"
 
 
-class LostChange(NamedTuple):
-    """``others`` has the change that makes the loss harmful, if there is one."""
-
-    loss: Loss
-    others: list[MadeChange]
-
-
-def classify(history: RunHistory, crash: CrashedFolder, made: MadeChange) -> LostChange:
-    """Return the first kind of loss that fits a change."""
+def classify(history: RunHistory, crash: CrashedFolder, made: MadeChange) -> tuple[Loss, list[MadeChange]]:
+    """Return the first kind of loss that fits a change, and the other change that makes it harmful, if any."""
     earlier = _unsent_survivors_before(history, crash, made)
     if made.line > crash.files.line:
-        return LostChange(Loss.CUT_OFF, _begun_with(interrupted_update(history, crash, made, earlier), made))
+        return Loss.CUT_OFF, _begun_with(interrupted_update(history, crash, made, earlier), made)
     if made.sync_has_failed:
-        return LostChange(Loss.FAILED_SYNC, [])
+        return Loss.FAILED_SYNC, []
     later = [each for each in _survivors(crash) if each.line > made.line]
     if rename := _rename_of_contents(made, later):
-        return LostChange(Loss.RENAME_BEFORE_SYNC, [rename])
+        return Loss.RENAME_BEFORE_SYNC, [rename]
     if promise(history, crash, made) is not None:
-        return LostChange(Loss.UNSYNCED, [])
+        return Loss.UNSYNCED, []
     emptying = _last_emptying(earlier, made)
     if emptying and destroys(emptying.change):
-        return LostChange(Loss.EMPTIED, [emptying])
+        return Loss.EMPTIED, [emptying]
     if crash.left[made.line]:  # a part of it has survived
-        return LostChange(Loss.TORN, [])
-    return LostChange(Loss.WRONG_ORDER, later[:1] or earlier[-1:])
+        return Loss.TORN, []
+    return Loss.WRONG_ORDER, later[:1] or earlier[-1:]
 
 
 def _survivors(crash: CrashedFolder) -> list[MadeChange]:

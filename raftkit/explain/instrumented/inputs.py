@@ -285,7 +285,8 @@ def _left_range(
         text = f"{place.who} restarted {life.born.when} with {slot} = {value}, but {_range_text(state.log)}"
         yield WrongStep(Breach.OUT_OF_RANGE, text, Omitted(life.born, (variable,)))
     elif (write := life.slot_write(variable, peer, change.writes[-1].position)) and write in change.writes:
-        yield _set_out_of_range(write, slot, value, state.log)
+        text = f"{write.who} set {slot} to {value} {write.when}, but {_range_text(state.log)}"
+        yield WrongStep(Breach.OUT_OF_RANGE, text, Taken(write, flaw=Flaw.VALUE))
     elif variable is Field.APPLIED and is_crash:
         # An applier may catch up with a new snapshot by itself. Only a crash proves that this one does not.
         yield from _left_behind_snapshot(change, slot, value)
@@ -294,12 +295,6 @@ def _left_range(
 def _range_text(log: Log | None) -> str:
     assert log is not None  # no index is out of range without a log
     return f"its log starts after index {log.base} and ends at index {log.last}"
-
-
-def _set_out_of_range(write: Write, slot: str, value: int, log: Log | None) -> WrongStep:
-    """Describe a write of an index outside the log."""
-    text = f"{write.who} set {slot} to {value} {write.when}, but {_range_text(log)}"
-    return WrongStep(Breach.OUT_OF_RANGE, text, Taken(write, flaw=Flaw.VALUE))
 
 
 def _left_behind_snapshot(change: Writes, slot: str, last_applied: int) -> Iterator[WrongStep]:

@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from raftkit.course.syntax_tree import Form
 from raftkit.explain.instrumented.lines import Origin
+from raftkit.explain.instrumented.lines.function_text import indentation_of
 from raftkit.explain.instrumented.unwritten import unwritten_code
 from raftkit.explain.unwritten import SAVING_FUNCTIONS
 from raftkit.field_rules.recording.history import History
@@ -162,13 +163,9 @@ def _function_around(program: Program, file: str, at: int) -> tuple[str, int] | 
     function, lines = above[-1], program.sources[file]
     # Python's parser ends a function at its last statement. A comment below that belongs to it if it is indented.
     only_comments_between = all(_is_comment(each) or not each.strip() for each in lines[function.end : at])
-    is_indented = _indentation(lines[at]) > _indentation(lines[function.line - 1])
+    is_indented = indentation_of(lines[at]) > indentation_of(lines[function.line - 1])
     is_inside = at < function.end or (only_comments_between and is_indented)
     return (function.name, function.line) if is_inside else None
-
-
-def _indentation(line: str) -> int:
-    return len(line) - len(line.lstrip())
 
 
 def _variables_of(program: Program, file: str, head: int) -> set[str]:

@@ -123,7 +123,10 @@ def _across_groups(call: ClerkOperation, writes: Sequence[ClerkOperation]) -> It
         return
     for write in writes:
         if write.count_in(call.value_read) > 1:
-            yield _executed_again_in_groups(write, call, answer), write
+            text = _executed_again_text(write, call)
+            if write.commits:  # if two groups committed it, the new one did not know the request
+                text += f". It was committed at {write.commits_text}"
+            yield Cause("executed_again", (answer.target,), text, step=answer), write
     gave = f"S{answer.target} of {call.history.group_of(answer.target)} gave this answer at {at(answer)}"
     puts = _puts_in(call, writes)
     for write in reversed(writes):
@@ -132,14 +135,6 @@ def _across_groups(call: ClerkOperation, writes: Sequence[ClerkOperation]) -> It
                 f"{call} lacks {write}, which was committed at {write.commits_text} and had returned. {gave}"
             )
             yield Cause("write_missing", (answer.target,), text, step=answer), write
-
-
-def _executed_again_in_groups(write: ClerkOperation, read: ClerkOperation, answer: RpcReplied) -> Cause:
-    """Say that a read has a write twice. If two groups committed it, the new one did not know the request."""
-    text = f"{write} took effect more than once: {read} has its value {write.count_in(read.value_read)} times"
-    if write.commits:
-        text += f". It was committed at {write.commits_text}"
-    return Cause("executed_again", (answer.target,), text, step=answer)
 
 
 def _reasons(
@@ -185,10 +180,14 @@ def _denied_writes(
                     yield _denied(write, read)
 
 
+def _executed_again_text(write: ClerkOperation, read: ClerkOperation) -> str:
+    return f"{write} took effect more than once: {read} has its value {write.count_in(read.value_read)} times"
+
+
 def _executed_again(write: ClerkOperation, read: ClerkOperation, every: Sequence[ClerkOperation]) -> Found:
     """Say that a read has a write twice, and how that may have come about: at several indexes, or at a single one."""
     history, indexes, answer = write.history, list(write.commits), read.last_answer
-    text = f"{write} took effect more than once: {read} has its value {write.count_in(read.value_read)} times"
+    text = _executed_again_text(write, read)
     if len(indexes) > 1:
         return _executed_at_each_index(write, every, text, answer), write
     proofs = []

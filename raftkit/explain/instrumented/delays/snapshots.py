@@ -3,9 +3,8 @@
 from collections.abc import Iterator
 
 from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.history import SNAPSHOT, History, Reply
+from raftkit.field_rules.recording.history import SNAPSHOT, History
 from raftkit.field_rules.recording.life import Life, TraceMark
-from raftkit.field_rules.recording.log import Log
 from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
 from raftkit.field_rules.rule import rule
 from raftkit.field_rules.wrong_step import STALL_NS, Omitted, WrongStep, overdue_ns
@@ -22,23 +21,16 @@ def snapshot_ignored(history: History) -> Iterator[WrongStep]:
             continue
         if delay_ns := _install_overdue_ns(place, call):
             reported.add((place.life, call.term))
-            yield _snapshot_ignored(reply, log, delay_ns)
+            text = (
+                f"{place.who} got {place.request_text} {place.when}, and did not install it. The snapshot ends at "
+                f"index {call.named_index} with term {call.named_term}, and its own log {log.text_at(call.named_index)}"
+            )
+            step = Omitted(reply.request, OF_THE_LOG, within_ns=STALL_NS)
+            yield WrongStep(Breach.SNAPSHOT_IGNORED, text, step, delay_ns)
 
 
 def _install_overdue_ns(place: TraceMark, call: PaperCall) -> int:
     """Return for how long a log lacks a snapshot's last entry, if it never gets it: an install may come later."""
     return overdue_ns(
         place, lambda state: state.log is None or state.log.has(call.named_index, call.named_term)
-    )
-
-
-def _snapshot_ignored(reply: Reply, log: Log, delay_ns: int) -> WrongStep:
-    """Describe a follower that got a snapshot and did not install it."""
-    place, call = reply.place, reply.call
-    text = (
-        f"{place.who} got {place.request_text} {place.when}, and did not install it. The snapshot ends at index "
-        f"{call.named_index} with term {call.named_term}, and its own log {log.text_at(call.named_index)}"
-    )
-    return WrongStep(
-        Breach.SNAPSHOT_IGNORED, text, Omitted(reply.request, OF_THE_LOG, within_ns=STALL_NS), delay_ns
     )

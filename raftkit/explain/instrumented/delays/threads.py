@@ -127,9 +127,5 @@ def swallowed_errors(history: History) -> Iterator[WrongStep]:
                 f"{place.who} caught {error.type} {place.when}, raised by {site.file}:{site.line} "
                 f"{pluralize(len(same), 'time')} in this run: {error.text}"
             )
-            yield WrongStep(
-                Breach.SWALLOWED_ERROR,
-                text,
-                Taken(replace(place, stack=error.stack), flaw=Flaw.CRASH),
-                ONCE_NS,
-            )
+            step = Taken(replace(place, stack=error.stack), flaw=Flaw.CRASH)
+            yield WrongStep(Breach.SWALLOWED_ERROR, text, step, ONCE_NS)
