@@ -23,6 +23,7 @@ from raftkit.simulator._random_streams import FIRST_DRAW_NS, BoundedRandom, Chos
 from raftkit.simulator._stub_modules import STUB_MODULES
 from raftkit.simulator._sys_modules import current_space
 from raftkit.simulator.instrument import compile_source, forget_code, instrumented
+from raftkit.simulator.instrument._scopes import is_text
 from raftkit.simulator.logs import OUTPUT_OF_NETWORK_PACKAGES, LogRecord, lead_pathlib_to_logs
 from raftkit.simulator.stdlib._fakes import EPOCH_SECONDS, Refused
 from raftkit.simulator.stdlib._locks import BaseLock, make_locks
@@ -63,6 +64,7 @@ __all__ = [
     "instrumented",
     "is_importing",
     "is_in_network_package",
+    "is_text",
     "lead_pathlib_to_logs",
     "leaked_task_count",
     "make_locks",

@@ -1,8 +1,11 @@
 """The fields of a Go lab's ApplyMsg are read from its text."""
 
+from pathlib import Path
+
 import pytest
 
-from raftkit.course.go.text import apply_msg_fields
+from raftkit.course.go.syntax import message_fields
+from raftkit.course.go.text import outlines
 
 
 @pytest.mark.parametrize(
@@ -16,4 +19,5 @@ from raftkit.course.go.text import apply_msg_fields
     ids=["plain", "comment", "embedded", "missing"],
 )
 def test_fields_are_named_only_if_all_are_known(declaration, fields):
-    assert apply_msg_fields(f"package raft\n\n{declaration}\n") == fields
+    files = outlines({Path(): f"package raft\n\n{declaration}\n"})
+    assert message_fields(files) == fields

@@ -11,7 +11,7 @@ from os.path import isdir, isfile, normpath
 from pathlib import Path
 
 from raftkit.course.go.constraints import is_built
-from raftkit.course.go.syntax import GoDeclaration, GoField, GoFile, GoToken, message_fields
+from raftkit.course.go.syntax import GoDeclaration, GoField, GoFile, GoToken
 
 LARGEST_BYTES = 1 << 20
 """The rest of a longer file is ignored. A finished raft.go has about 30 KB."""
@@ -122,11 +122,6 @@ def imported_folders(file: GoFile, root: Path, module: str) -> list[Path]:
 def find_make(text: str, name: str = "Make") -> re.Match[str] | None:
     """Find the first line of ``func Make``; group 1 has its parameters."""
     return re.search(_MAKE.replace("NAME", name), without_comments(text))
-
-
-def apply_msg_fields(code: str, name: str = "ApplyMsg") -> frozenset[str]:
-    """Return the names of the fields of ``ApplyMsg``; none if the code lacks the type, or embeds another in it."""
-    return message_fields([_outline(Path(), code)], name)
 
 
 def outlines(texts: Mapping[Path, str]) -> list[GoFile]:

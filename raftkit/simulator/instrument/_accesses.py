@@ -101,25 +101,21 @@ class _Accesses(Scopes):
 
     # -- what looks into a container ------------------------------------------------
 
-    def visit_For(self, node: ast.For) -> ast.AST:
+    def visit_For(self, node: ast.For | ast.comprehension) -> ast.AST:
         node.iter = self._seen(node.iter)
         return self._rest(node, "iter")
 
-    def visit_comprehension(self, node: ast.comprehension) -> ast.AST:
-        node.iter = self._seen(node.iter)
-        return self._rest(node, "iter")
+    visit_comprehension = visit_For
 
     def visit_Starred(self, node: ast.Starred) -> ast.AST:
         node.value = self._seen(node.value) if isinstance(node.ctx, ast.Load) else self.visit(node.value)
         return node
 
-    def visit_If(self, node: ast.If) -> ast.AST:
+    def visit_If(self, node: ast.If | ast.While) -> ast.AST:
         node.test = self._seen(node.test)
         return self._rest(node, "test")
 
-    def visit_While(self, node: ast.While) -> ast.AST:
-        node.test = self._seen(node.test)
-        return self._rest(node, "test")
+    visit_While = visit_If
 
     def visit_UnaryOp(self, node: ast.UnaryOp) -> ast.AST:
         node.operand = self._seen(node.operand)

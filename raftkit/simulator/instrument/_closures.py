@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from importlib.util import decode_source
 from typing import Any
 
-from raftkit.simulator.instrument._scopes import Scopes, call
+from raftkit.simulator.instrument._scopes import Scopes, call, is_text
 
 SCOPE = "__raftkit_scope__"
 """Makes what stands for the variables of one call."""
@@ -73,7 +73,7 @@ class _Variables(Scopes):
             made = ast.Assign([ast.Name(shared, ast.Store())], call(SCOPE, at=node.body[0]))
             for part in (made, made.targets[0]):
                 ast.copy_location(part, node.body[0])
-            node.body.insert(1 if _is_text(node.body[0]) and len(node.body) > 1 else 0, made)
+            node.body.insert(1 if is_text(node.body[0]) and len(node.body) > 1 else 0, made)
         return node  # type: ignore[no-any-return]
 
     def visit_Name(self, node: ast.Name) -> ast.AST:
@@ -84,17 +84,10 @@ class _Variables(Scopes):
     def visit_Lambda(self, node: ast.Lambda) -> ast.AST:
         return self._hidden(node, (part.arg for part in ast.walk(node.args) if isinstance(part, ast.arg)))
 
-    def visit_ListComp(self, node: ast.ListComp) -> ast.AST:
+    def visit_ListComp(self, node: ast.ListComp | ast.SetComp | ast.DictComp | ast.GeneratorExp) -> ast.AST:
         return self._hidden(node, _targets(node.generators))
 
-    def visit_SetComp(self, node: ast.SetComp) -> ast.AST:
-        return self._hidden(node, _targets(node.generators))
-
-    def visit_DictComp(self, node: ast.DictComp) -> ast.AST:
-        return self._hidden(node, _targets(node.generators))
-
-    def visit_GeneratorExp(self, node: ast.GeneratorExp) -> ast.AST:
-        return self._hidden(node, _targets(node.generators))
+    visit_SetComp = visit_DictComp = visit_GeneratorExp = visit_ListComp
 
     def visit_Assign(self, node: ast.Assign) -> ast.AST:
         self.generic_visit(node)
@@ -128,8 +121,7 @@ class _Variables(Scopes):
 
     def _owned(self, table: symtable.Function) -> list[str]:
         """Its own variables into which functions inside it store."""
-        inner = [each for each in _functions(table) if isinstance(each, symtable.Function)]
-        stored = {name for each in inner for name in each.get_nonlocals()}
+        stored = {name for each in _functions(table) for name in each.get_nonlocals()}
         return [name for name in sorted(stored) if _is_local(table, name)]
 
     def _stored(self, target: ast.expr, value: ast.expr, name: str = KEEP) -> ast.expr:
@@ -156,7 +148,3 @@ def _is_local(table: symtable.Function, name: str) -> bool:
 
 def _is_global(table: symtable.Function, name: str) -> bool:
     return name in table.get_identifiers() and table.lookup(name).is_global()
-
-
-def _is_text(statement: ast.stmt) -> bool:
-    return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)

@@ -9,7 +9,7 @@ import ast
 from typing import Any
 
 from raftkit.simulator.instrument._closures import declared_names
-from raftkit.simulator.instrument._scopes import Scopes, call
+from raftkit.simulator.instrument._scopes import Scopes, call, is_text
 
 POINT = "__raftkit_point__"
 """Called before a statement, with the number of its site."""
@@ -47,15 +47,12 @@ class _Points(Scopes):
             node.value = call(VALUE, node.value, self.site(node), at=node.value)
         return node
 
-    def visit_AugAssign(self, node: ast.AugAssign) -> ast.AST:
-        if self.is_inside and self._is_shared(node.target):
-            node.value = call(VALUE, node.value, self.site(node), at=node.value)
-        return node
-
-    def visit_AnnAssign(self, node: ast.AnnAssign) -> ast.AST:
+    def visit_AnnAssign(self, node: ast.AnnAssign | ast.AugAssign) -> ast.AST:
         if self.is_inside and node.value is not None and self._is_shared(node.target):
             node.value = call(VALUE, node.value, self.site(node), at=node.value)
         return node
+
+    visit_AugAssign = visit_AnnAssign
 
     def generic_visit(self, node: ast.AST) -> ast.AST:
         """Statements stand in lists, whatever they are a part of."""
@@ -78,6 +75,4 @@ class _Points(Scopes):
 
 def _is_idle(statement: ast.stmt) -> bool:
     """Whether it does nothing: a declaration, or a text that explains."""
-    if isinstance(statement, ast.Expr):
-        return isinstance(statement.value, ast.Constant)
-    return isinstance(statement, _UNTOUCHED)
+    return is_text(statement) or isinstance(statement, _UNTOUCHED)

@@ -14,6 +14,11 @@ def call(name: str, *args: ast.expr, at: ast.AST) -> ast.Call:
     return made
 
 
+def is_text(node: ast.AST) -> bool:
+    """Whether a statement is only a constant, such as a docstring."""
+    return isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)
+
+
 class Scopes(ast.NodeTransformer):
     """Follows functions and classes, so that a site can be named, and transforms what runs inside functions only.
 

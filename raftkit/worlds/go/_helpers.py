@@ -14,7 +14,7 @@ from raftkit.worlds.go._go_command import build_folder, run_go
 from raftkit.worlds.go._inputs import BuildInputs
 from raftkit.worlds.go._isolated_build import run_helper
 from raftkit.worlds.go._modules import write_module
-from raftkit.worlds.go._patched_stdlib import SOURCE, patch_real_time, patch_virtual_time
+from raftkit.worlds.go._patched_stdlib import SOURCE, patch_for_clock
 from raftkit.worlds.go._process import runtime_settings
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._shared_modules import driver_module, put_driver, recording_module
@@ -97,7 +97,7 @@ def empty_module(
     write_module(seen, folder / "module", "raftkit", [driver_module(), recording_module()], folder / "module")
     put_driver(seen)
     if library is None:
-        (patch_real_time if clock is Clock.REAL else patch_virtual_time)(seen, toolchain)
+        patch_for_clock(seen, toolchain, clock)
     for path, text in (library or {}).items():
         seen.put(path, text)
     return seen

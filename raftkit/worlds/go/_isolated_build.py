@@ -123,9 +123,6 @@ def run_go_isolated(
     order = SpawnRequest(
         path=str((toolchain.root / "bin" / "go").resolve()),
         roots=[str(root)],
-        module="",
-        class_name="",
-        seed="",
         cwd=str(root),
         hidden=[str(impls_dir()), os.path.abspath(".raftkit")],
         memory_bytes=RESERVED_BYTES + STEP_BYTES,
@@ -170,9 +167,6 @@ def run_helper(
     order = SpawnRequest(
         path=str(program.resolve()),
         roots=[],
-        module="",
-        class_name="",
-        seed="",
         cwd=str(folder),
         hidden=[],
         memory_bytes=RESERVED_BYTES + STEP_BYTES,

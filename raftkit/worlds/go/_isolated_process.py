@@ -75,9 +75,6 @@ class IsolatedGoProcess(LockedProcess, SupervisedChild):
         order = SpawnRequest(
             path=str(program.resolve()),
             roots=[] if is_graded(root) else [str(root)],  # a student's code must not read the tests
-            module="",
-            class_name="",
-            seed="",
             cwd=working,
             hidden=[str(Path(name).resolve()) for name in hidden if name],
             memory_bytes=RESERVED_BYTES + ADDRESS_FACTOR * limits.memory_bytes,

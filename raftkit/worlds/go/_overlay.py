@@ -18,7 +18,7 @@ from raftkit.model import Clock, OptionalParts
 from raftkit.worlds.go._additions import NeededAdditions, with_companions
 from raftkit.worlds.go._lab_layout import LabLayout, read_shape
 from raftkit.worlds.go._our_source import our_source
-from raftkit.worlds.go._patched_stdlib import patch_real_time, patch_virtual_time
+from raftkit.worlds.go._patched_stdlib import patch_for_clock
 from raftkit.worlds.go._persister import put_stand_in, watch_saves
 from raftkit.worlds.go._reader import built_edition
 from raftkit.worlds.go._replacements import Replacements
@@ -59,14 +59,11 @@ def write_overlay(
     """
     root, package = location.roots[0], location.path.parent
     module = module_of(location)
-    toolchain, additions = survey.toolchain, additions or NeededAdditions()
+    additions = additions or NeededAdditions()
     seen, mod = survey.overlay(survey.folder, driver_module(), recording_module())
     put_driver(seen)
     seen.ignored.update(survey.ignored)
-    if clock is Clock.REAL:
-        patch_real_time(seen, toolchain)
-    else:
-        patch_virtual_time(seen, toolchain)
+    patch_for_clock(seen, survey.toolchain, clock)
     reader = survey.reader_of(seen)
     files = reader.package(package)
     if is_tinykv(package):

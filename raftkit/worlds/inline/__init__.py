@@ -3,7 +3,6 @@
 It depends on the contract and the kernel, and knows nothing of links, suites or verdicts.
 """
 
-from raftkit.worlds.in_process import inline_world
 from raftkit.worlds.inline._caught_error import first_error
 from raftkit.worlds.inline._file_use import FileUse
 from raftkit.worlds.inline._load_check import check_implementation, check_location
@@ -16,5 +15,4 @@ __all__ = [
     "check_implementation",
     "check_location",
     "first_error",
-    "inline_world",
 ]

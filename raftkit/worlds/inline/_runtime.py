@@ -122,7 +122,7 @@ class Runtime:
     def fail_all_calls(self) -> None:
         """Make all pending and future calls fail after a short delay, and let every ``put`` return."""
         kernel = self.kernel
-        self.resume_cut_off = lambda tell: kernel.call_at(kernel.now_ns + CUT_OFF_NS, _call, tell)
+        self.resume_cut_off = lambda tell: kernel.call_at(kernel.now_ns + CUT_OFF_NS, tell)
         for answer in self._calls.values():
             self.resume_cut_off(partial(answer, None))
         for server in self._servers.values():
@@ -151,7 +151,3 @@ class Runtime:
             if server.group == task.group:
                 return server
         return None
-
-
-def _call(tell: Callable[[], object]) -> None:
-    tell()

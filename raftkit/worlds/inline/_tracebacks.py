@@ -197,7 +197,7 @@ def stack_of(kernel: Kernel, task: Task) -> str:
         frame = task.glet.gr_frame if task.glet is not None else None
     if frame is None:
         return ""
-    frames = [(frame, line) for frame, line in traceback.walk_stack(frame)]
+    frames = list(traceback.walk_stack(frame))
     return _format(reversed(frames))
 
 

@@ -86,9 +86,6 @@ class LockedProgram(LockedProcess, LineProcess):
         order = SpawnRequest(
             path=str(path),
             roots=[str(path.parent)],
-            module="",
-            class_name="",
-            seed="",
             cwd=str(path.parent),
             hidden=[str(Path(name).resolve()) for name in hidden if name],
             memory_bytes=ADDRESS_SPACE_BYTES,

@@ -2,6 +2,7 @@
 
 import os
 import socket
+from collections.abc import Callable
 from pathlib import Path
 
 from raftkit.worlds.sandbox import _lockdown
@@ -33,7 +34,15 @@ def probe_isolation(at_most: Level = Level.SEALED) -> Isolation:
 def _try(level: Level) -> str:
     """What goes wrong with it; nothing when it holds."""
     # With `tools`, even none, a root has no copy of Python.
-    order = SpawnRequest(str(_FILE), [str(_FILE.parent)], "", "", "", os.getcwd(), [], 1 << 30, 60, tools=[])
+    order = SpawnRequest(
+        path=str(_FILE),
+        roots=[str(_FILE.parent)],
+        cwd=os.getcwd(),
+        hidden=[],
+        memory_bytes=1 << 30,
+        cpu_seconds=60,
+        tools=[],
+    )
     reading, writing = os.pipe()
     if os.fork() == 0:
         try:
@@ -74,8 +83,7 @@ def _open_socket() -> None:
 _ESCAPES = {"a file can be read": _open_outside, "a socket can be opened": _open_socket}
 
 
-def _works(escape: object) -> bool:
-    assert callable(escape)
+def _works(escape: Callable[[], None]) -> bool:
     try:
         escape()
     except OSError:

@@ -9,6 +9,7 @@ import os
 import resource
 from collections.abc import Iterator
 
+from raftkit.support.processes.stats import own_address_bytes
 from raftkit.worlds.sandbox import _linux
 from raftkit.worlds.sandbox._chroot import enter_chroot, prepared_root
 from raftkit.worlds.sandbox._landlock import restrict_files
@@ -121,7 +122,7 @@ def _bound(order: SpawnRequest, threads: int) -> None:
         resource.RLIMIT_NOFILE: BUILD_OPEN_FILES if order.is_build else OPEN_FILES,
         resource.RLIMIT_FSIZE: order.command.file_bytes if order.command else FILE_BYTES,
         resource.RLIMIT_CPU: order.cpu_seconds,
-        resource.RLIMIT_AS: _address_space() + order.memory_bytes,
+        resource.RLIMIT_AS: _ADDRESS_SPACE + order.memory_bytes,
     }
     if order.command is not None and threads:
         bounds[resource.RLIMIT_NPROC] = threads + MORE_THREADS  # the kernel counts all threads of the user
@@ -141,17 +142,5 @@ def _threads_of_machine() -> int:
         return 0
 
 
-def _address_space() -> int:
-    """Return the bytes of address space; an assumed size if it could not be measured."""
-    return _ADDRESS_SPACE or 1 << 30
-
-
-def _measure() -> int:
-    try:
-        with open("/proc/self/statm", "rb") as file:
-            return int(file.read().split()[0]) * os.sysconf("SC_PAGE_SIZE")
-    except OSError:
-        return 0
-
-
-_ADDRESS_SPACE = _measure()
+_ADDRESS_SPACE = own_address_bytes() or 1 << 30
+"""The bytes of address space; an assumed size if it could not be measured."""

@@ -55,7 +55,7 @@ class PythonFile(msgspec.Struct, frozen=True, gc=False):
         return Location(Path(self.path), tuple(map(Path, self.roots)), self.module)
 
 
-class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
+class SpawnRequest(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     """A world for one test, or a look at an implementation's shape when ``seed`` is empty.
 
     Attributes:
@@ -77,9 +77,9 @@ class SpawnRequest(msgspec.Struct, frozen=True, gc=False):
 
     path: str
     roots: list[str]
-    module: str
-    class_name: str
-    seed: str
+    module: str = ""
+    class_name: str = ""
+    seed: str = ""
     cwd: str
     hidden: list[str]
     memory_bytes: int

@@ -19,7 +19,13 @@ PR_GET_DUMPABLE = 3
 def test_a_worlds_process_shows_its_memory_to_nobody(tmp_path: Path) -> None:
     """Processes of one user may otherwise read each other."""
     order = SpawnRequest(
-        str(tmp_path / "raft.py"), [str(tmp_path)], "raft", "", "", os.getcwd(), [], 1 << 30, 60
+        path=str(tmp_path / "raft.py"),
+        roots=[str(tmp_path)],
+        module="raft",
+        cwd=os.getcwd(),
+        hidden=[],
+        memory_bytes=1 << 30,
+        cpu_seconds=60,
     )
     child = os.fork()
     if child == 0:

@@ -3,8 +3,9 @@
 import ast
 from typing import Any
 
+from raftkit.simulator import is_text
 from raftkit.worlds.inline.recorder._hooks import Hooks, enter_statement
-from raftkit.worlds.inline.recorder._sites import Function, is_text
+from raftkit.worlds.inline.recorder._sites import Function
 
 
 class FieldHooks(Hooks):

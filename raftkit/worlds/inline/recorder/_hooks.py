@@ -24,13 +24,12 @@ from types import CodeType
 from typing import Any
 
 from raftkit.model import Instrumentation
-from raftkit.simulator import instrumented
+from raftkit.simulator import instrumented, is_text
 from raftkit.worlds.inline.recorder._fields import is_entry_field
 from raftkit.worlds.inline.recorder._sites import (
     Function,
     SourceStatement,
     find_statements,
-    is_text,
     last_name,
     mutated_by,
 )

@@ -10,6 +10,7 @@ from raftkit.contract import ApplyMsg
 from raftkit.course.python_tree import PythonScope, tree_of
 from raftkit.course.syntax_tree import VARIABLE_MARK, Form
 from raftkit.field_rules.recording.records import NO_SITE, Assignment, Site, SiteKind
+from raftkit.simulator import is_text
 
 MUTATING_METHODS = frozenset({
     "__delitem__", "__setattr__", "__setitem__", "add", "append", "appendleft", "clear", "discard", "extend",
@@ -106,11 +107,6 @@ def find_statements(tree: ast.Module, first_site: int) -> list[SourceStatement]:
 
     outside(tree, "", PythonScope())
     return found
-
-
-def is_text(node: ast.AST) -> bool:
-    """Whether a statement is only a constant, such as a docstring."""
-    return isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)
 
 
 def _head(node: ast.AST) -> list[ast.AST]:
