@@ -19,8 +19,5 @@ TIMEOUT_LENGTHS = {"shortest": 0.0, "middle": 0.5, "longest": 1.0}
 def seconds(ns: int) -> str:
     """Virtual time as people read it: ``2.314s``, to the microsecond when that says more."""
     whole, rest = divmod(ns, SECOND)
-    micros = rest // US
-    text = f"{whole}.{micros:06d}"
-    while text.endswith("0") and len(text.split(".")[1]) > 3:
-        text = text[:-1]
-    return text + "s"
+    decimals = f"{rest // US:06d}".rstrip("0")
+    return f"{whole}.{decimals:0<3}s"

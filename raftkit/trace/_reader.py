@@ -4,7 +4,7 @@ What a reader does not know is no error: a later raftkit may add fields and kind
 """
 
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, BinaryIO, Union
@@ -50,23 +50,14 @@ def read_trace(path: str | Path) -> Iterator[Event]:
     Raises:
         TraceError: It is no trace, or a newer one, or damaged; what came before has been yielded.
     """
+    reader = TraceReader(name_of(path))
     with open_lines(path) as lines:
-        yield from read_events(lines, name_of(path))
-
-
-def read_events(lines: Iterable[bytes], name: str) -> Iterator[Event]:
-    """Yield the events on these lines; ``name`` is for error messages.
-
-    Raises:
-        TraceError: See :func:`read_trace`.
-    """
-    reader = TraceReader(name)
-    for line in lines:
-        event = reader.event(line)
-        if event is not None:
-            yield event
+        for line in lines:
+            event = reader.event(line)
+            if event is not None:
+                yield event
     if reader.line == 0:
-        raise TraceError("the file is empty: no test has written to it", file=name)
+        raise TraceError("the file is empty: no test has written to it", file=name_of(path))
 
 
 class TraceReader:

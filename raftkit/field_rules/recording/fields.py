@@ -474,8 +474,7 @@ class FieldReading:
 
     def _has_dummy(self, path: str) -> bool:
         """Whether the list of a new server has an element already, which then stands for index 0."""
-        fresh = (each for each in self._samples if type(each.event) is ServerCreated)
-        entries = next((each.values.get(path) for each in fresh), None)
+        entries = self._new_values().get(path)
         return type(entries) is Entries and bool(entries.runs)
 
     def _commit_is_next(self) -> bool:

@@ -87,6 +87,16 @@ class Place:
         earlier = reversed(range(bisect_right(received, self.position, key=_POSITION)))
         return next((received[at] for at in earlier if received[at].thread == self.thread), None)
 
+    def request_at_hand(self) -> PaperCall | None:
+        """Return the call, if that message is its request."""
+        got = self.message_at_hand()
+        return got.delivered if got else None
+
+    def reply_at_hand(self) -> PaperCall | None:
+        """Return the call, if that message is its reply."""
+        got = self.message_at_hand()
+        return got.answered if got else None
+
 
 @dataclass(slots=True, eq=False)
 class Write(Place):

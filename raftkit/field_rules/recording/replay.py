@@ -304,34 +304,24 @@ def read_lives(
         if key not in readers:
             life = Life(*key, end_ns=min(crashes_ns.get(key, end_ns), end_ns), first_id=first_id)
             readers[key] = _LifeReader(life, layout, unfinished, servers)
-        _read_record(readers[key], position, turn, record, events, calls)
+        reader = readers[key]
+        life = reader.life
+        if isinstance(record, Turn):  # another thread runs, and may see what the last one has written
+            reader.end_change()
+            life.turns.append((position, turn))
+        elif isinstance(record, Spawned):
+            life.parents[record.thread] = turn.thread, position
+        elif isinstance(record, Changed | EntriesChanged):
+            reader.read_write(position, turn, record)
+        elif isinstance(record, Emitted) and not record.line:
+            life.untraced = Place(life, turn.thread, position, turn.at_ns, turn.line, record.stack)
+        # A record that names a line which the trace does not have is ignored.
+        elif isinstance(record, Received | Emitted) and 0 < record.line <= len(events):
+            event = events[record.line - 1]
+            reader.read_event(position, turn, record, event, calls.get(getattr(event, "call", -1)))
     for reader in readers.values():
         reader.end_change()
     return [reader.life for reader in readers.values()]
-
-
-def _read_record(
-    reader: _LifeReader,
-    position: int,
-    turn: Turn,
-    record: Record,
-    events: Sequence[Event],
-    calls: Mapping[int, PaperCall],
-) -> None:
-    """Add one record to its life. One that names a line which the trace does not have is ignored."""
-    life = reader.life
-    if isinstance(record, Turn):  # another thread runs, and may see what the last one has written
-        reader.end_change()
-        life.turns.append((position, turn))
-    elif isinstance(record, Spawned):
-        life.parents[record.thread] = turn.thread, position
-    elif isinstance(record, Changed | EntriesChanged):
-        reader.read_write(position, turn, record)
-    elif isinstance(record, Emitted) and not record.line:
-        life.untraced = Place(life, turn.thread, position, turn.at_ns, turn.line, record.stack)
-    elif isinstance(record, Received | Emitted) and 0 < record.line <= len(events):
-        event = events[record.line - 1]
-        reader.read_event(position, turn, record, event, calls.get(getattr(event, "call", -1)))
 
 
 def _recorded_until_ns(recording: Recording, events: Sequence[Event]) -> int:

@@ -40,8 +40,7 @@ class SlotWrites:
                 self._take(write, *slots)
 
     def _take(self, write: Write, slot: int) -> None:
-        index, got = write.new[slot], write.message_at_hand()
-        call = got.answered if got else None
+        index, call = write.new[slot], write.reply_at_hand()
         if call is None:
             self._take_by_value(write, slot)
         elif not call.is_append:

@@ -278,8 +278,8 @@ def _lowered_last_applied(history: History, change: Writes) -> WrongStep:
 
 def _instead_of_lowering(history: History, write: Write) -> str:
     """Return the advice that fits the reason for which a write has lowered ``lastApplied``."""
-    got = write.message_at_hand()
-    if got and got.delivered and got.delivered.is_snapshot:
+    request = write.request_at_hand()
+    if request and request.is_snapshot:
         return "ignore a leader's snapshot that ends at or before last_applied"
     if write.new in history.snapshots:
         return "set it to a snapshot's index only if that index is higher"

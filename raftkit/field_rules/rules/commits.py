@@ -98,10 +98,9 @@ def _by_follower(history: History, commit: _Commit) -> Iterator[WrongStep]:
     if not history.is_committed(index, write.position):
         if history.is_committed_unrecorded(index, write.at_ns):
             return
-        got = write.message_at_hand()
-        if got and got.answered:  # a deposed leader still counts the replies to its old requests
+        if call := write.reply_at_hand():  # a deposed leader still counts the replies to its old requests
             text = (
-                f"{did} it was handling a reply from term {got.answered.term}, and is not the leader of term "
+                f"{did} it was handling a reply from term {call.term}, and is not the leader of term "
                 f"{write.state.term}"
             )
             decision = Taken(write, flaw=Flaw.DECISION)

@@ -145,8 +145,7 @@ def _has_stood(history: History, win: Write, term: int) -> bool:
 
 def _miscounted_reply(place: Place, term: int) -> str:
     """Return a sentence about the reply that the thread is handling, if it is no vote for this term."""
-    got = place.message_at_hand()
-    if got is None or (call := got.answered) is None:
+    if (call := place.reply_at_hand()) is None:
         return ""
     if call.term != term:
         return f". The last reply answers a request of term {call.term}"

@@ -27,7 +27,7 @@ def cleared_votes(history: History) -> Iterator[WrongStep]:
         if before.term != after.term or after.vote != NOBODY:
             continue
         vote = votes.get((write.server, after.term or 0))
-        if vote is None or vote.candidate != before.vote or _is_void(history, vote, write):
+        if vote is None or vote.candidate != before.vote or vote.is_void(history):
             continue
         if _is_cast_after(vote, write):
             continue  # it has cleared the last term's vote, which was for the same candidate
@@ -62,11 +62,6 @@ def _is_cast_after(vote: CastVote, write: Write) -> bool:
     """Whether ``votedFor`` gets a vote between a write and the message that shows this vote."""
     changes = write.life.changes_between(write.position, vote.place.position)
     return any((each.after.term, each.after.vote) == (vote.term, vote.candidate) for each in changes)
-
-
-def _is_void(history: History, vote: CastVote, write: Write) -> bool:
-    """Whether nobody can count a vote any more: it is the own vote of a candidate that has given up."""
-    return vote.candidate == write.server and write.server not in history.leaders_of(vote.term)
 
 
 def _takes_later_term(write: Write) -> bool:

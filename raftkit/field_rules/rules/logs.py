@@ -113,8 +113,7 @@ def _entry_deleted(history: History, change: Writes, index: int, why: str, old: 
 
 def _obeys_old_leader(write: Write) -> bool:
     """Whether a write is made for a leader's request of an earlier term than the server's own."""
-    got = write.message_at_hand()
-    call = got.delivered if got else None
+    call = write.request_at_hand()
     return call is not None and not call.is_vote_request and call.term < (write.state.term or 0)
 
 

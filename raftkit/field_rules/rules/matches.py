@@ -65,9 +65,9 @@ def _contradiction_of_match(history: History, place: Place, state: State, peer: 
 
 def match_too_high(write: Write, slot: str, index: int, why: str) -> WrongStep:
     """Describe a match index that is too high. The reply that the thread is handling decides what is blamed."""
-    text, got = f"{write.who} set {slot} to {index} {write.when}, but {why}", write.message_at_hand()
+    text = f"{write.who} set {slot} to {index} {write.when}, but {why}"
     value, decision = Taken(write, flaw=Flaw.VALUE), Taken(write, flaw=Flaw.DECISION)
-    if got is None or (call := got.answered) is None:
+    if (call := write.reply_at_hand()) is None:
         return WrongStep(Breach.WRONG_MATCH, text, value)
     if call.is_vote_request:
         return WrongStep(Breach.WRONG_MATCH, text, value, advice=RESET_MATCH)
@@ -210,5 +210,5 @@ def _is_no_reset(write: Write) -> bool:
 
 
 def _notes_reply(write: Write) -> bool:
-    got = write.message_at_hand()
-    return bool(got and got.answered and not got.answered.is_vote_request)
+    call = write.reply_at_hand()
+    return call is not None and not call.is_vote_request

@@ -111,13 +111,15 @@ def _save_of_new_snapshot(history: History, cut: Write, index: int) -> TraceMark
     return None
 
 
+def _saves_before(history: History, restart: TraceMark) -> list[TraceMark]:
+    """Return the saves of a server in all its lives before a restart."""
+    own_marks = (mark for mark in history.emitted if mark.server == restart.server)
+    return [mark for mark in own_marks if mark.position < restart.position and is_save(mark)]
+
+
 def _first_save_of_last_snapshot(history: History, restart: TraceMark) -> TraceMark | None:
     """Return where a server has saved the last snapshot before a restart. Later saves may only repeat that snapshot."""
-    saves = [
-        mark
-        for mark in history.emitted
-        if mark.server == restart.server and mark.position < restart.position and mark.saves_snapshot
-    ]
+    saves = [save for save in _saves_before(history, restart) if save.saves_snapshot]
     return next((save for save in reversed(saves) if _handles_snapshot(save)), saves[-1] if saves else None)
 
 
@@ -144,10 +146,8 @@ def _save_without_snapshot(
     history: History, restart: TraceMark, base: int, loaded_index: int
 ) -> TraceMark | None:
     """Return the save of a log that begins after ``base`` which came with no snapshot, or with an older one."""
-    earlier = (
-        mark for mark in history.emitted if mark.server == restart.server and mark.position < restart.position
-    )
-    saves = [save for save in filter(is_save, earlier) if save.state.log and save.state.log.base == base]
+    earlier = _saves_before(history, restart)
+    saves = [save for save in earlier if save.state.log and save.state.log.base == base]
     with_snapshot = [save for save in saves if save.saves_snapshot]
     if with_snapshot:
         # If the service has loaded none at all, the saved snapshot may well be the right one.
@@ -158,13 +158,8 @@ def _save_without_snapshot(
 def _erasing_save(history: History, restart: TraceMark) -> TraceMark | None:
     """Return the save that has replaced a server's last snapshot before a restart by an empty one."""
     erasing = None
-    for mark in reversed(history.emitted):
-        if (
-            mark.server != restart.server
-            or mark.position > restart.position
-            or type(mark.event) is not Persisted
-        ):
-            continue
+    for mark in reversed(_saves_before(history, restart)):
+        assert type(mark.event) is Persisted
         if mark.event.snapshot_bytes:
             return erasing
         if mark.event.snapshot_bytes == 0:  # None leaves the saved snapshot as it is

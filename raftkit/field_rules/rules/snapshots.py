@@ -55,8 +55,8 @@ def _wrong_start(history: History, change: Writes, old: Log, new: Log) -> Iterat
             f"{did}, and recorded {new.base_term} as the term of that entry. The correct term is {true_term}"
         )
         keeps_term = Field.BASE_TERM if Field.BASE_TERM in history.layout.paths else Field.LOG
-        step, got = _wrong_or_missing_write(change, keeps_term, "term$"), write.message_at_hand()
-        is_installed = got and got.delivered and got.delivered.is_snapshot
+        step, request = _wrong_or_missing_write(change, keeps_term, "term$"), write.request_at_hand()
+        is_installed = request and request.is_snapshot
         advice = "keep the request's last_included_term as the term of that entry" if is_installed else None
         yield WrongStep(
             Breach.WRONG_SNAPSHOT_TERM, text, step, advice=advice, may_be_safe=not _is_sent(write, new)

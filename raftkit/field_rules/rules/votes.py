@@ -33,6 +33,10 @@ class CastVote(NamedTuple):
         whom = "itself" if self.candidate == self.place.server else f"S{self.candidate}"
         return f"{self.place.who} voted for {whom} in term {self.term} {self.place.when}"
 
+    def is_void(self, history: History) -> bool:
+        """Whether nobody can count it any more: it is the own vote of a candidate that has given up."""
+        return self.candidate == self.place.server and self.candidate not in history.leaders_of(self.term)
+
 
 @rule(Field.TERM, not_with=RunSort.UNREAD_VOTES)
 def wrong_votes(history: History) -> Iterator[WrongStep]:
@@ -177,8 +181,7 @@ def _voted_twice(history: History, reply: Reply, first: CastVote) -> WrongStep:
     has_given_up = (
         first.candidate == place.server and before.role == FOLLOWER and not history.has_won(place, before)
     )
-    is_void = first.candidate == place.server and place.server not in history.leaders_of(first.term)
-    gives_up_now = is_void and place.state.role not in (CANDIDATE, LEADER)
+    gives_up_now = first.is_void(history) and place.state.role not in (CANDIDATE, LEADER)
     wrong = replace(wrong, may_be_safe=has_given_up or gives_up_now)
     return replace(wrong, only=Harm.VOTES) if has_given_up else wrong
 
@@ -233,6 +236,5 @@ def _undoing_write(history: History, vote: CastVote, writes: list[Write]) -> Wri
 
 def term_meant(place: Place) -> int | None:
     """Return the term that a step belongs to. A handler may clear the vote before it adopts the request's term."""
-    got = place.message_at_hand()
-    request = got.delivered if got else None
+    request = place.request_at_hand()
     return max(place.state.term or 0, request.term) if request else place.state.term

@@ -11,8 +11,7 @@ def may_have_vote_guard(history: History) -> bool:
     grants: set[int] = set()
     for life in history.lives:
         for write in life.writes[Field.VOTE]:
-            got = write.message_at_hand()
-            request = got.delivered if got else None
+            request = write.request_at_hand()
             if request and request.is_vote_request and history.layout.vote_of(write.new) == request.source:
                 grants.update(write.stack)
     deciding = names_behind(history.program, grants, with_conditions=True)

@@ -241,8 +241,6 @@ class Call(msgspec.Struct, eq=False, weakref=True):
 
     def acknowledged_by(self, reply: Any) -> int:
         """Return the last index that a reply answers for, if it accepts: the request's, or less if it says so."""
-        if self.append is not None:
-            return messages.acknowledged(self.append.prev_index, self.append.last_index, reply)
         if self.prev_index is None or self.last_index is None:
             return self.last_index or 0
         return messages.acknowledged(self.prev_index, self.last_index, reply)

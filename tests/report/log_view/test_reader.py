@@ -16,7 +16,6 @@ from raftkit.trace import (
     TestEnded,
     TraceError,
     UnknownEvent,
-    read_events,
     read_trace,
 )
 
@@ -36,12 +35,13 @@ def test_a_real_trace_is_read_whole() -> None:
     assert isinstance(events[-1], TestEnded)
 
 
-def test_unknown_fields_and_unknown_events_are_tolerated() -> None:
+def test_unknown_fields_and_unknown_events_are_tolerated(tmp_path: Path) -> None:
     """A later raftkit may say more."""
     more = CONNECTED.replace(b"}", b',"mood":"good"}')
     lines = [BEGAN, more, b'{"event":"server_dreamt","at_ns":6,"server":1}\n', b"\n"]
+    (tmp_path / "t").write_bytes(b"".join(lines))
 
-    assert list(read_events(lines, "t"))[1:] == [
+    assert list(read_trace(tmp_path / "t"))[1:] == [
         Connected(5, 1),
         UnknownEvent(6, "server_dreamt", {"server": 1}),
     ]
@@ -85,10 +85,11 @@ def test_damage_is_one_line_that_says_where(data: bytes, says: str, tmp_path: Pa
     assert caught.value.file == "t.jsonl"
 
 
-def test_what_comes_before_the_damage_is_read() -> None:
+def test_what_comes_before_the_damage_is_read(tmp_path: Path) -> None:
+    (tmp_path / "t").write_bytes(BEGAN + CONNECTED + CONNECTED[:20])
     seen: list[Event] = []
     with pytest.raises(TraceError, match="t:3") as caught:
-        seen.extend(read_events([BEGAN, CONNECTED, CONNECTED[:20]], "t"))
+        seen.extend(read_trace(tmp_path / "t"))
 
     assert caught.value.line == 3
 
