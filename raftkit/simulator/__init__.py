@@ -4,14 +4,7 @@ It knows nothing of Raft, of networks or of suites, and it reads no real clock a
 source: everything follows from a seed.
 """
 
-from raftkit.simulator._audit_hook import (
-    RefusedOperation,
-    guard,
-    install_guard,
-    is_importing,
-    refuse,
-    unguard,
-)
+from raftkit.simulator._audit_hook import guard, install_guard, is_importing, refuse, unguard
 from raftkit.simulator._chance import changeable_chance, random_stream
 from raftkit.simulator._clock_drift import TRUE_RATE, DriftingClock
 from raftkit.simulator._kernel import NEVER, SLEEP, TIMED_OUT, Kernel, Task, TaskKilled, leaked_task_count
@@ -51,7 +44,6 @@ __all__ = [
     "PausedTurn",
     "Pauses",
     "Refused",
-    "RefusedOperation",
     "Task",
     "TaskKilled",
     "Wait",

@@ -14,9 +14,9 @@ from histories import served_history
 from raftkit.cli.commands import run
 from raftkit.cli.linearizable import linearizable
 from raftkit.linearizability import Kind, Operation, Outcome, Register
-from raftkit.linearizability.formats import HistoryError, read_history
+from raftkit.linearizability.formats import read_history
 from raftkit.linearizability.formats._edn import EdnError, read_edn
-from raftkit.linearizability.formats._requests import DEEPEST
+from raftkit.linearizability.formats._requests import DEEPEST, HistoryError
 
 STALE = """\
 {"client": 0, "call": 0, "return": 100, "input": ["put", "x", 1]}

@@ -9,8 +9,9 @@ from history import History
 from raftkit.cluster.network._name_translation import NameTranslator
 from raftkit.contract import PAPER_FIELDS, PAPER_METHODS
 from raftkit.model import Limits, NotJudged, Result, Verdict
-from raftkit.oracles import OF_MEMBERS, ORACLES, MessageView, UnreadableMessages
+from raftkit.oracles import OF_MEMBERS, ORACLES, UnreadableMessages
 from raftkit.oracles.shared.name_hints import likely_keys, likely_method
+from raftkit.oracles.shared.unreadable_messages import MessageView
 from raftkit.report.checks.unchecked import MOST_TOLD, UncheckedSummary
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain

@@ -14,7 +14,8 @@ from typing import Any
 import pytest
 from waiting import PATIENCE_SECONDS
 
-from raftkit.simulator import Kernel, RefusedOperation, guard, unguard
+from raftkit.simulator import Kernel, guard, unguard
+from raftkit.simulator._audit_hook import RefusedOperation
 
 
 class Watched:

@@ -15,7 +15,8 @@ from greenlet import getcurrent, greenlet
 from raftkit.cluster.faults import Fault
 from raftkit.errors import RunFailed
 from raftkit.model import MS, Failure
-from raftkit.suite import StepMark, Suite, Test, load_suite, run_steps
+from raftkit.suite import StepMark, Test, load_suite, run_steps
+from raftkit.suite._model import Suite
 
 
 @dataclass(eq=False)

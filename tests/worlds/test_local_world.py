@@ -8,7 +8,7 @@ import msgspec
 import pytest
 
 from raftkit.simulator import NEVER
-from raftkit.worlds.inline import STEP_NS
+from raftkit.worlds.inline._world import STEP_NS
 from raftkit.worlds.messages import (
     Answer,
     ApplyMessage,

@@ -4,7 +4,6 @@ A replica of the service runs above each server and takes the commands of its lo
 ask one server after another, retry, and give up; all that they do is in the trace. The package knows no suites.
 """
 
-from raftkit.cluster.clients._state_machine import ClientRequest
 from raftkit.cluster.clients._workload import Workload, history_failure, search_history
 
-__all__ = ["ClientRequest", "Workload", "history_failure", "search_history"]
+__all__ = ["Workload", "history_failure", "search_history"]

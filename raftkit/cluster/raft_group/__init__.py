@@ -15,21 +15,10 @@ Reads and changes of members:
   use, and a majority of any of them is accepted. If an entry on the way was never sent, nothing is judged.
 """
 
-from raftkit.cluster.raft_group._applied_logs import AppliedLogs
 from raftkit.cluster.raft_group._group import RaftGroup
 from raftkit.cluster.raft_group._membership import Membership
 from raftkit.cluster.raft_group._observed import ObservedGroup
-from raftkit.cluster.raft_group._reads import Reads
 from raftkit.cluster.raft_group._service_options import SNAPSHOT_EVERY, ServiceOptions
 from raftkit.cluster.raft_group._snapshot_bytes import SnapshotSizes
 
-__all__ = [
-    "SNAPSHOT_EVERY",
-    "AppliedLogs",
-    "Membership",
-    "ObservedGroup",
-    "RaftGroup",
-    "Reads",
-    "ServiceOptions",
-    "SnapshotSizes",
-]
+__all__ = ["SNAPSHOT_EVERY", "Membership", "ObservedGroup", "RaftGroup", "ServiceOptions", "SnapshotSizes"]

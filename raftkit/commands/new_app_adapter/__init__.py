@@ -14,13 +14,12 @@
 from raftkit.commands.new_app_adapter._adapter_text import is_replaceable
 from raftkit.commands.new_app_adapter._env_values import EnvValues
 from raftkit.commands.new_app_adapter._procfile import PROCFILE
-from raftkit.commands.new_app_adapter._project import AppProject, read_project
+from raftkit.commands.new_app_adapter._project import read_project
 from raftkit.commands.new_app_adapter._trial import AdapterTrial, FileNotWritten, TrialOutcome, TrialStage
 
 __all__ = [
     "PROCFILE",
     "AdapterTrial",
-    "AppProject",
     "EnvValues",
     "FileNotWritten",
     "TrialOutcome",

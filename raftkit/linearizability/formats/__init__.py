@@ -5,6 +5,5 @@ the model that fits them.
 """
 
 from raftkit.linearizability.formats._history_file import HistoryFile, read_history
-from raftkit.linearizability.formats._requests import HistoryError
 
-__all__ = ["HistoryError", "HistoryFile", "read_history"]
+__all__ = ["HistoryFile", "read_history"]

@@ -4,6 +4,6 @@ Each is written while the trace is read. It knows events and text, neither files
 """
 
 from raftkit.report.export.chrome import chrome_trace
-from raftkit.report.export.shiviz import SHIVIZ_EXPRESSION, shiviz_log
+from raftkit.report.export.shiviz import shiviz_log
 
-__all__ = ["SHIVIZ_EXPRESSION", "chrome_trace", "shiviz_log"]
+__all__ = ["chrome_trace", "shiviz_log"]

@@ -11,7 +11,7 @@ into ``raftkit/commands/needs/ingredients.py``.
 """
 
 from raftkit.runs.chaos._fault_types import NEED_A_PERSISTER, NEMESES
-from raftkit.runs.chaos._generate import draw_scenario, draw_suite
+from raftkit.runs.chaos._generate import draw_suite
 from raftkit.runs.chaos._scenario import (
     LEAST_SERVERS,
     MOST_SERVERS,
@@ -22,7 +22,7 @@ from raftkit.runs.chaos._scenario import (
     ChaosOptions,
     HarshSeeds,
 )
-from raftkit.runs.chaos._to_yaml import TEST, suite_text
+from raftkit.runs.chaos._to_yaml import TEST
 
 __all__ = [
     "LEAST_SERVERS",
@@ -36,7 +36,5 @@ __all__ = [
     "WORKLOADS",
     "ChaosOptions",
     "HarshSeeds",
-    "draw_scenario",
     "draw_suite",
-    "suite_text",
 ]

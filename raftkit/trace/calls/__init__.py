@@ -11,13 +11,12 @@ from raftkit.trace.calls._contents import may_hold_entries, plain_values
 from raftkit.trace.calls._heartbeats import is_shown_as_heartbeat
 from raftkit.trace.calls._outline import outline_of
 from raftkit.trace.calls._paper_call import PaperCall, as_paper_call
-from raftkit.trace.calls._reader import MOST_CALLS, CallReader
+from raftkit.trace.calls._reader import CallReader
 from raftkit.trace.calls._reply_forms import other_flags
 from raftkit.trace.calls._request import ADAPTER_LABELS, read_request
 
 __all__ = [
     "ADAPTER_LABELS",
-    "MOST_CALLS",
     "Call",
     "CallReader",
     "Handling",

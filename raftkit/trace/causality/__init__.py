@@ -3,15 +3,7 @@
 It knows events alone, and neither why one looks for causes nor how they are shown.
 """
 
-from raftkit.trace.causality.clocks import TESTER, Clock, VectorClocks, host_of, server_of
-from raftkit.trace.causality.past import Causes, past
+from raftkit.trace.causality.clocks import TESTER, VectorClocks, host_of, server_of
+from raftkit.trace.causality.past import past
 
-__all__ = [
-    "TESTER",
-    "Causes",
-    "Clock",
-    "VectorClocks",
-    "host_of",
-    "past",
-    "server_of",
-]
+__all__ = ["TESTER", "VectorClocks", "host_of", "past", "server_of"]

@@ -9,19 +9,12 @@ the same for all labs, and compiled once (``_shared_modules.py``). Only what nee
 ``source/world/``, which is compiled after each save.
 """
 
-from raftkit.worlds.go._build import (
-    build,
-    build_instrumented,
-    build_probed,
-    compile_library,
-    run_build,
-    try_build,
-)
-from raftkit.worlds.go._cache import build_notes, cached, keep_in_cache, library_mark, notes_file
-from raftkit.worlds.go._crash_dump import Goroutine, own_goroutines
+from raftkit.worlds.go._build import build, build_instrumented, build_probed, run_build, try_build
+from raftkit.worlds.go._cache import build_notes, cached, keep_in_cache, library_mark
+from raftkit.worlds.go._crash_dump import own_goroutines
 from raftkit.worlds.go._fake_dates import with_virtual_times, without_fake_date
 from raftkit.worlds.go._flags import NOT_OPTIMIZED, debugger_flags, program_flags, recorder_flags
-from raftkit.worlds.go._go_command import build_settings, cache, require_c_compiler, run_go
+from raftkit.worlds.go._go_command import build_settings, cache, require_c_compiler
 from raftkit.worlds.go._gob_caches import share_gob_engines
 from raftkit.worlds.go._inputs import SOURCE_NAMES, BuildInputs, build_from_one_source
 from raftkit.worlds.go._inspector import FileRole, inspect_module
@@ -87,7 +80,6 @@ __all__ = [
     "GoProcess",
     "GoSource",
     "GoWorld",
-    "Goroutine",
     "InstrumentedGoWorld",
     "IsolatedGoProcess",
     "LabFile",
@@ -107,7 +99,6 @@ __all__ = [
     "cache",
     "cached",
     "check_toolchain",
-    "compile_library",
     "data_beyond_limits",
     "debugger_flags",
     "find_toolchain",
@@ -124,7 +115,6 @@ __all__ = [
     "log_code_file",
     "make_working_folder",
     "modules_at_hand",
-    "notes_file",
     "own_goroutines",
     "patch_for_races",
     "patch_virtual_time",
@@ -140,7 +130,6 @@ __all__ = [
     "require_c_compiler",
     "requirements",
     "run_build",
-    "run_go",
     "runtime_settings",
     "save_lab_files",
     "setting_notes",

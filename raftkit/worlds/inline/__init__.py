@@ -6,13 +6,6 @@ It depends on the contract and the kernel, and knows nothing of links, suites or
 from raftkit.worlds.inline._caught_error import first_error
 from raftkit.worlds.inline._file_use import FileUse
 from raftkit.worlds.inline._load_check import check_implementation, check_location
-from raftkit.worlds.inline._world import STEP_NS, InlineWorld
+from raftkit.worlds.inline._world import InlineWorld
 
-__all__ = [
-    "STEP_NS",
-    "FileUse",
-    "InlineWorld",
-    "check_implementation",
-    "check_location",
-    "first_error",
-]
+__all__ = ["FileUse", "InlineWorld", "check_implementation", "check_location", "first_error"]

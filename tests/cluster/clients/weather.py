@@ -10,7 +10,8 @@ from unittest.mock import patch
 from raftkit.cluster import Cluster, ClusterOptions, Simulation
 from raftkit.cluster.clients import Workload
 from raftkit.cluster.clients._client import Client
-from raftkit.cluster.raft_group import AppliedLogs, RaftGroup, ServiceOptions
+from raftkit.cluster.raft_group import RaftGroup, ServiceOptions
+from raftkit.cluster.raft_group._applied_logs import AppliedLogs
 from raftkit.contract import locate
 from raftkit.errors import RunFailed
 from raftkit.model import MS, SECOND, Failure

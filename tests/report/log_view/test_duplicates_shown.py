@@ -8,7 +8,7 @@ from raftkit.report.export import chrome_trace, shiviz_log
 from raftkit.report.log_view import events_to_lines
 from raftkit.report.trace_diff.describe import TraceContext, describe_event
 from raftkit.trace import Event, RpcAnswered, RpcDelivered, RpcDuplicated, RpcFailed, RpcReplied, RpcSent
-from raftkit.trace.causality import Causes
+from raftkit.trace.causality.past import Causes
 
 MS = 1_000_000
 CALL = (1, 0, 1, "append_entries")

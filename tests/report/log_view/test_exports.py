@@ -9,7 +9,8 @@ import pytest
 from logs_data import DATA, began
 from viewers import read_perfetto
 
-from raftkit.report.export import SHIVIZ_EXPRESSION, chrome_trace
+from raftkit.report.export import chrome_trace
+from raftkit.report.export.shiviz import SHIVIZ_EXPRESSION
 from raftkit.trace import (
     Event,
     RpcAnswered,
@@ -21,7 +22,8 @@ from raftkit.trace import (
     StepBegan,
     read_trace,
 )
-from raftkit.trace.causality import Clock, VectorClocks, host_of
+from raftkit.trace.causality import VectorClocks, host_of
+from raftkit.trace.causality.clocks import Clock
 
 TWO_LEADERS = DATA / "two_leaders.jsonl"
 EVENTS = list(read_trace(TWO_LEADERS))

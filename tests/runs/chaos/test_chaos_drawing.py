@@ -9,15 +9,8 @@ import pytest
 from raftkit.model import USUAL_MODE, Limits, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
-from raftkit.runs.chaos import (
-    NEMESES,
-    SERVICES,
-    WORKLOADS,
-    ChaosOptions,
-    HarshSeeds,
-    draw_scenario,
-    draw_suite,
-)
+from raftkit.runs.chaos import NEMESES, SERVICES, WORKLOADS, ChaosOptions, HarshSeeds, draw_suite
+from raftkit.runs.chaos._generate import draw_scenario
 from raftkit.suite import describe_test, load_suite
 
 SEEDS = range(300)

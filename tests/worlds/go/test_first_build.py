@@ -4,7 +4,8 @@ import pytest
 from variants import needs_go
 
 from raftkit.model import Clock
-from raftkit.worlds.go import find_toolchain, run_go
+from raftkit.worlds.go import find_toolchain
+from raftkit.worlds.go._go_command import run_go
 from raftkit.worlds.go._helpers import empty_module
 
 pytestmark = [needs_go, pytest.mark.slow]
