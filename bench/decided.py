@@ -22,7 +22,7 @@ from raftkit.report.failure.decided import Decided
 from raftkit.runner import RunRequest
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.repeating.recipe import SavedFailure
-from raftkit.runs.past.replay import ReplayPlan
+from raftkit.sessions.saved.replay import ReplayPlan
 from raftkit.suite import find_tests, suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.trace import read_trace

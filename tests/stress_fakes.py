@@ -12,9 +12,9 @@ from raftkit_command import run_raftkit
 from raftkit.model import USUAL_MODE, Limits, Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.repeating.tested_source import Implementation
-from raftkit.runs.batch.plan.seeds import Seeds
-from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
-from raftkit.runs.batch.record.journal import Entry
+from raftkit.sessions.batch.plan.seeds import Seeds
+from raftkit.sessions.batch.plan.spec import BatchSpec, PlannedTest
+from raftkit.sessions.batch.record.journal import Entry
 
 FAKES = Path(__file__).parent / "pytest_plugin"  # the fake runner child
 SUITE = """\

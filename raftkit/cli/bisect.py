@@ -29,7 +29,7 @@ from raftkit.cli.options import (
 from raftkit.cli.output_options import JsonOption, OutputOption
 from raftkit.cli.run_options import require_isolation
 from raftkit.model import USUAL_MODE, OracleSet
-from raftkit.runs.options import parse_run_count
+from raftkit.sessions.options import parse_run_count
 from raftkit.support.option_values import parse_seeds
 from raftkit.support.output_files import remove_reports
 
@@ -85,7 +85,7 @@ def bisect(
     1 if NEW fails significantly more often than OLD, or if a test fails only with NEW.
     """
     from raftkit.commands.bisect.session import run_bisect
-    from raftkit.runs.batch.plan.options import BatchOptions
+    from raftkit.sessions.batch.plan.options import BatchOptions
 
     remove_reports(json)
     refuse_seeds_beside(seeds, runs)

@@ -6,7 +6,7 @@ from typing import Annotated
 import typer
 
 from raftkit.cli.options import parse_option
-from raftkit.runs.chaos import (
+from raftkit.sessions.chaos import (
     LEAST_SERVERS,
     MOST_SERVERS,
     NEMESES,

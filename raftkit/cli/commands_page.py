@@ -12,7 +12,7 @@ from raftkit.cli.commands import make_app
 from raftkit.cli.default_failure import DEFAULT_FAILURE, RUN_FORMS
 from raftkit.cli.help_text import arguments, grouped, is_block, meaning, options, paragraphs, usage
 from raftkit.cli.help_text import name as name_of
-from raftkit.runs.chaos import NEMESES
+from raftkit.sessions.chaos import NEMESES
 
 PAGE = Path(__file__).parents[2] / "docs" / "reference" / "commands.md"
 _HEAD = """\

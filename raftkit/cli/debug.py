@@ -17,7 +17,7 @@ from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.model import Limits, RunMode
 from raftkit.report.screen.terminal import print_text
-from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
+from raftkit.sessions.batch.workers.cores_and_signals import interrupt_on_signals
 from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import impls_dir
 
@@ -131,7 +131,7 @@ def debug(
 def open_debugger(run: str | None, options: DebugOptions) -> Exit:
     """Debug the failure of this name."""
     from raftkit.commands.debug.session import debug_failure
-    from raftkit.runs.past.lookup import find_failure
+    from raftkit.sessions.saved.lookup import find_failure
 
     run = choose_failure(run).name
     answer_about_run(run)
@@ -167,8 +167,8 @@ def debug_session(
     from raftkit.runner.instruments.debugger import Breakpoints, TimeDebugger
     from raftkit.runner.purpose import ForDebugger
     from raftkit.runner.request import RunRequest
-    from raftkit.runs.options import mode_options
-    from raftkit.runs.past.test_names import test_name
+    from raftkit.sessions.options import mode_options
+    from raftkit.sessions.saved.test_names import test_name
     from raftkit.suite import find_tests, suites_dir
     from raftkit.worlds.inline import check_implementation
 

@@ -11,7 +11,13 @@ from typing import Any
 
 from raftkit.cli.help_text import HelpCommand, options
 from raftkit.report.screen.terminal import print_text
-from raftkit.runs.project_settings import KEYS, MACHINE_KEYS, ProjectSettings, SettingsError, read_settings
+from raftkit.sessions.project_settings import (
+    KEYS,
+    MACHINE_KEYS,
+    ProjectSettings,
+    SettingsError,
+    read_settings,
+)
 from raftkit.support.output_files import remove_reports
 from raftkit.support.text import sanitize_line
 
@@ -110,7 +116,7 @@ def _unfit(command: str, typed_values: dict[str, Any], settings: ProjectSettings
         return {"tests"} - settings.own_keys  # the project's tests are no workloads
     names = typed_values.get("names") or ()
     if command != "gotest":
-        from raftkit.runs.service_settings import keys_unfit_for_service  # slow to import
+        from raftkit.sessions.service_settings import keys_unfit_for_service  # slow to import
 
         return keys_unfit_for_service(settings, typed_values.get("impl") or "", names)
 

@@ -144,7 +144,7 @@ def _folder(what: str, folder: Path, needed: str) -> DoctorLine:
 
 
 def _machine() -> list[DoctorLine]:
-    from raftkit.runs.batch.workers.cores_and_signals import cores, visible_cores
+    from raftkit.sessions.batch.workers.cores_and_signals import cores, visible_cores
 
     usable, visible = cores(), visible_cores()
     count = f"{usable} of {visible} (CPU quota)" if usable < visible else str(usable)

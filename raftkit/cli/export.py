@@ -35,7 +35,7 @@ def export(
 ) -> int:
     """Convert a trace for the viewers ShiViz and Perfetto."""
     from raftkit.report.export import chrome_trace, shiviz_log
-    from raftkit.runs.past.log_source import is_stdin, resolve
+    from raftkit.sessions.saved.log_source import is_stdin, resolve
     from raftkit.trace import name_of, read_trace
 
     if shiviz == chrome:

@@ -134,8 +134,8 @@ def logs(
       TERM  other role or term changes   PRNT  text that your code prints
     """
     from raftkit.report.log_view import LogFilter
-    from raftkit.runs.past.log_session import LogsOptions, show_logs
-    from raftkit.runs.past.log_source import is_stdin
+    from raftkit.sessions.saved.log_session import LogsOptions, show_logs
+    from raftkit.sessions.saved.log_source import is_stdin
 
     level = log_level(level_text)
     first, last = parse_option("--from", duration_ns, start), parse_option("--to", duration_ns, end)

@@ -25,7 +25,7 @@ from raftkit.model import RunMode
 from raftkit.support.option_values import parse_duration, parse_seed, parse_seeds
 
 if TYPE_CHECKING:
-    from raftkit.runs.batch.plan.options import BatchOptions
+    from raftkit.sessions.batch.plan.options import BatchOptions
 
 KEEPS = ("few", "failing", "all")
 SequentialOption = Annotated[
@@ -84,7 +84,7 @@ class ManyRuns:
         total_limit: str = "",
     ) -> "BatchOptions":
         """Parse these options and the common ones, and add the command's own arguments and options."""
-        from raftkit.runs.batch.plan.options import BatchOptions, StopCondition
+        from raftkit.sessions.batch.plan.options import BatchOptions, StopCondition
 
         refuse_seeds_beside(common.seeds, common.runs, common.seed)
         refuse_jobs_with(self.dask, common.jobs)

@@ -81,7 +81,7 @@ def _is_service(implementation: str | None) -> bool:
 
 def answer_about_run(run: str) -> None:
     """Choose the naming for a command that reads a past run. A folder's name, with its seed, asks for none."""
-    from raftkit.runs.past.lookup import find_run
+    from raftkit.sessions.saved.lookup import find_run
 
     asked = naming_in(run.rpartition("/")[2])
     if asked:

@@ -13,7 +13,13 @@ from raftkit.course.name_filter import LAB_DEMANDS, NameFilter, parse_go_pattern
 from raftkit.model import LARGEST_CLOCK_FACTOR, DiskModel, Limits, OracleSet, Profile
 from raftkit.model.log_levels import LogLevel, parse_log_level
 from raftkit.report.screen.color import ColorChoice, set_color_choice
-from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS, XDIST_ALL_CORES, parse_job_count, parse_run_count
+from raftkit.sessions.options import (
+    RUN_OPTIONS,
+    USUAL_LIMITS,
+    XDIST_ALL_CORES,
+    parse_job_count,
+    parse_run_count,
+)
 from raftkit.support.option_values import nanoseconds, parse_duration, parse_size
 
 _T = TypeVar("_T")
@@ -132,7 +138,7 @@ def parse_jobs(text: str) -> int:
     """Return a number of processes. ``auto`` means one for each core."""
     if count := parse_job_count(text):
         return count
-    from raftkit.runs.batch.workers.cores_and_signals import cores
+    from raftkit.sessions.batch.workers.cores_and_signals import cores
 
     return cores()
 

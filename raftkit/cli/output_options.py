@@ -67,7 +67,7 @@ def refuse_same_file(paths_by_option: dict[str, Path | None]) -> None:
 
 
 def _batch_folder(text: str) -> Path:
-    from raftkit.runs.batch.record.batch_folder import refuse_users_folder  # slow to import
+    from raftkit.sessions.batch.record.batch_folder import refuse_users_folder  # slow to import
 
     path = output_path(text)
     refuse_users_folder(path)

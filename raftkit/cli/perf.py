@@ -62,7 +62,7 @@ def perf(
     """
     from raftkit.commands.perf.session import run_perf
     from raftkit.report.files.refusal import write_refusal
-    from raftkit.runs.batch.plan.options import BatchOptions
+    from raftkit.sessions.batch.plan.options import BatchOptions
 
     remove_reports(json)
     refuse_seeds_beside(seeds, runs, seed)

@@ -17,7 +17,7 @@ from raftkit.cli.option_groups import with_option_groups
 from raftkit.cli.options import JOBS_NAMES, parse_jobs, parse_option, refuse_with
 from raftkit.cli.tracing import is_of_other_simulator, new_failure_for, trace_if_needed
 from raftkit.report.screen.terminal import open_screen, print_text
-from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
+from raftkit.sessions.batch.workers.cores_and_signals import interrupt_on_signals
 from raftkit.support.exit_codes import Exit
 
 
@@ -47,9 +47,9 @@ def replay(
     If an event differs, raftkit shows the first difference, and the exit code is 1. If another simulator version has
     stored the failure, raftkit makes a new run of its seed, and compares only the kind of failure.
     """
-    from raftkit.runs.past.lookup import find_run
-    from raftkit.runs.past.replay import replay_suite
-    from raftkit.runs.past.replay_text import show_replay
+    from raftkit.sessions.saved.lookup import find_run
+    from raftkit.sessions.saved.replay import replay_suite
+    from raftkit.sessions.saved.replay_text import show_replay
 
     if jobs and not when_decided:
         raise typer.BadParameter("this option works only with --when-decided", param_hint="--jobs")
@@ -76,7 +76,7 @@ def replay(
 
             return replay_and_search(found, impl, workers, no_isolate=shared.no_isolate)
         if found.is_gotest(found.selected_test):
-            from raftkit.runs.gotest.replay import replay_gotest
+            from raftkit.sessions.gotest.replay import replay_gotest
 
             return replay_gotest(found, impl, no_isolate=shared.no_isolate)
         return show_replay(replay_suite(found, impl, no_isolate=shared.no_isolate), open_screen())
@@ -102,8 +102,8 @@ def diff(
 ) -> int:
     """Show the first event that differs between two runs. If one does, the exit code is 1."""
     from raftkit.report.trace_diff import compare, describe_difference
-    from raftkit.runs.past.lookup import find_trace
-    from raftkit.runs.past.replay_text import difference_lines
+    from raftkit.sessions.saved.lookup import find_trace
+    from raftkit.sessions.saved.replay_text import difference_lines
 
     for run in (first, second):
         trace_if_needed(run)

@@ -33,7 +33,7 @@ from raftkit.cli.options import (
 from raftkit.cli.output_options import JsonOption, JunitOption, refuse_same_file
 from raftkit.errors import RaftkitError, refuse_other_simulator
 from raftkit.model import SIMULATOR_VERSION, Clock, OracleSet, RunMode
-from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
+from raftkit.sessions.options import RUN_OPTIONS, USUAL_LIMITS
 from raftkit.support.option_values import parse_latency
 from raftkit.support.output_files import remove_reports
 

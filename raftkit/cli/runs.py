@@ -31,8 +31,8 @@ def list_runs() -> None:
 
     A session is everything that one command ran.
     """
-    from raftkit.runs.past.lookup import all_runs, last_run_id
-    from raftkit.runs.past.text import runs_table
+    from raftkit.sessions.saved.lookup import all_runs, last_run_id
+    from raftkit.sessions.saved.text import runs_table
 
     found = all_runs()
     if not found:
@@ -55,8 +55,8 @@ def show(
     ] = "last",
 ) -> None:
     """Show the results of a session: the first defect in full, and one line for each other defect."""
-    from raftkit.runs.past.lookup import find_run
-    from raftkit.runs.past.text import run_text
+    from raftkit.sessions.saved.lookup import find_run
+    from raftkit.sessions.saved.text import run_text
 
     answer_about_run(run)
     for line in run_text(find_run(run), open_screen().width):
@@ -68,7 +68,7 @@ def prune(
     keep: Annotated[int, typer.Option(metavar="N", min=0, help="How many of the newest sessions to keep.")],
 ) -> int:
     """Remove old sessions, except those still running."""
-    from raftkit.runs.past.store import prune_runs
+    from raftkit.sessions.saved.store import prune_runs
     from raftkit.support.exit_codes import Exit
 
     pruned = prune_runs(keep)

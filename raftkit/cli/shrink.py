@@ -51,7 +51,7 @@ def shrink(
     original test, it also passes the smaller test. Ctrl-C saves the smallest test so far.
     """
     from raftkit.commands.shrink.session import ShrinkOptions, run_shrink
-    from raftkit.runs.past.lookup import find_run
+    from raftkit.sessions.saved.lookup import find_run
 
     if test and run:
         raise typer.BadParameter("use only one of RUN and --test", param_hint="--test")

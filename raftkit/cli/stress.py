@@ -12,7 +12,7 @@ from raftkit.cli.option_groups import with_option_groups
 from raftkit.cli.options import GoRunOption, KeywordOption, ProfileOption, TotalLimitOption, is_typed
 from raftkit.cli.run_options import CommonOptions, SuiteOptions, with_refusal_as_json
 from raftkit.model import Profile
-from raftkit.runs.options import USUAL_LIMITS
+from raftkit.sessions.options import USUAL_LIMITS
 
 
 @with_option_groups()
@@ -49,7 +49,7 @@ def stress(
     repeats one failure of each group.
     """
     from raftkit.commands.stress.command import StressCommand
-    from raftkit.runs.batch.session import run_batch
+    from raftkit.sessions.batch.session import run_batch
 
     names = names or []
     name_tests_as_asked(suite.impl, *names, keyword, go_run)

@@ -39,7 +39,7 @@ from raftkit.cli.run_options import (
 )
 from raftkit.model import AIMED_TEST, KV, KV_STORM, SWARM_TEST, Clock, Profile
 from raftkit.report.screen.color import ColorChoice
-from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS
+from raftkit.sessions.options import RUN_OPTIONS, USUAL_LIMITS
 from raftkit.support.option_values import (
     draw_seed,
     parse_seed,

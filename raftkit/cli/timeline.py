@@ -29,7 +29,7 @@ def timeline(
     The page is a single file that works offline.
     """
     from raftkit.report.timeline import write_report
-    from raftkit.runs.past.lookup import find_trace
+    from raftkit.sessions.saved.lookup import find_trace
 
     run = choose_failure(run).name
     answer_about_run(run)

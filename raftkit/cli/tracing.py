@@ -9,12 +9,12 @@ from msgspec import UNSET
 
 from raftkit.errors import NoSuchRun
 from raftkit.model.log_levels import LogLevel
-from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
+from raftkit.sessions.batch.workers.cores_and_signals import interrupt_on_signals
 from raftkit.support.text import sanitize_line
 
 if TYPE_CHECKING:
-    from raftkit.runs.past.history import SavedRun
-    from raftkit.runs.past.log_source import RecordedTrace
+    from raftkit.sessions.saved.history import SavedRun
+    from raftkit.sessions.saved.log_source import RecordedTrace
 
 
 class Notes:
@@ -38,8 +38,8 @@ class Notes:
 
 def trace_if_needed(name: str | None) -> None:
     """Trace the run of this name. If there is no such run, the command itself says so."""
-    from raftkit.runs.past.log_source import is_stdin
-    from raftkit.runs.past.lookup import find_failure
+    from raftkit.sessions.saved.log_source import is_stdin
+    from raftkit.sessions.saved.lookup import find_failure
     from raftkit.support.paths import TRACE_FILE
 
     if is_stdin(name):
@@ -47,7 +47,7 @@ def trace_if_needed(name: str | None) -> None:
     with suppress(NoSuchRun):
         run = find_failure(name or "last")
         if run.is_gotest(run.case) and not (run.path / run.case / TRACE_FILE).exists():
-            from raftkit.runs.gotest.replay import trace_saved
+            from raftkit.sessions.gotest.replay import trace_saved
 
             with interrupt_on_signals():
                 trace_saved(run.path / run.case)
@@ -63,7 +63,7 @@ def trace_for_logs(name: str | None, log_level: LogLevel, notes: Notes) -> "Reco
     """Return what ``raftkit logs`` reads. A run is also repeated if its trace may lack the lines of ``log_level``."""
     from raftkit.commands.trace_at_level import hidden_lines_of_failure, trace_at_level
     from raftkit.report.hidden_lines import hidden_lines_note
-    from raftkit.runs.past.log_source import RecordedTrace, resolve
+    from raftkit.sessions.saved.log_source import RecordedTrace, resolve
 
     if trace := _trace_again_if_needed(name, notes.add, log_level):
         if trace.hidden_log_level is not UNSET:
@@ -83,7 +83,7 @@ def _trace_again_if_needed(
     name: str | None, note: Callable[[str], None], log_level: LogLevel
 ) -> "RecordedTrace | None":
     """Return the new trace of a test that has left none; None if the name means something else."""
-    from raftkit.runs.past.lookup import fitting_cases, split_name
+    from raftkit.sessions.saved.lookup import fitting_cases, split_name
 
     trace_if_needed(name)
     if name is None:
@@ -135,7 +135,7 @@ def new_failure_for(
 def find_line_if_needed(failure: "SavedRun") -> None:
     """Make the instrumented run of a failure, if there was no time for it when the test ran."""
     from raftkit.report.screen.terminal import open_screen
-    from raftkit.runs.past.examine_saved import find_unexamined
+    from raftkit.sessions.saved.examine_saved import find_unexamined
 
     if unexamined := find_unexamined(failure):
         with closing(open_screen()) as screen, interrupt_on_signals():

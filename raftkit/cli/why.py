@@ -47,8 +47,8 @@ def why(
     from raftkit.report.failure.source_listing import line_style
     from raftkit.report.screen.folding import fit
     from raftkit.report.screen.terminal import open_screen, terminal_size
-    from raftkit.runs.past.lookup import find_failure
-    from raftkit.runs.past.text import failure_in_short, failure_lines
+    from raftkit.sessions.saved.lookup import find_failure
+    from raftkit.sessions.saved.text import failure_in_short, failure_lines
 
     if server is not None and field is None:
         raise typer.BadParameter("this option needs --field NAME", param_hint="--server")
@@ -60,7 +60,7 @@ def why(
     if field is not None:
         from raftkit.report.failure.field_listing import field_lines
         from raftkit.report.failure.service_field_listing import service_field_lines
-        from raftkit.runs.past.field_changes import load_changes
+        from raftkit.sessions.saved.field_changes import load_changes
 
         stored = load_changes(failure)
         for row in (service_field_lines if stored.is_of_service else field_lines)(stored, field, server):

@@ -21,14 +21,19 @@ from raftkit.runner.repeating.recipe import Recipe, recipe
 from raftkit.runner.repeating.tested_source import implementation
 from raftkit.runner.setup.find_test import find_test
 from raftkit.runner.setup.subject import scope_for
-from raftkit.runs.batch.record.run_folder import case_folder, repeat_gotest, write_run_folder, write_timeline
-from raftkit.runs.gotest.replay import run_in_folder
-from raftkit.runs.options import run_options
-from raftkit.runs.past.history import RUN_FILE, SavedRun
-from raftkit.runs.past.replay import ReplayPlan, plan_replay, run_in_new_child
-from raftkit.runs.past.replay_text import new_run_lines, new_run_notes
-from raftkit.runs.past.store import hide_from_git
-from raftkit.runs.past.test_names import test_name
+from raftkit.sessions.batch.record.run_folder import (
+    case_folder,
+    repeat_gotest,
+    write_run_folder,
+    write_timeline,
+)
+from raftkit.sessions.gotest.replay import run_in_folder
+from raftkit.sessions.options import run_options
+from raftkit.sessions.saved.history import RUN_FILE, SavedRun
+from raftkit.sessions.saved.replay import ReplayPlan, plan_replay, run_in_new_child
+from raftkit.sessions.saved.replay_text import new_run_lines, new_run_notes
+from raftkit.sessions.saved.store import hide_from_git
+from raftkit.sessions.saved.test_names import test_name
 from raftkit.support.files import AtomicFile
 from raftkit.support.paths import TRACE_FILE, new_run_folder
 from raftkit.support.processes.scratch_folder import ScratchFolder

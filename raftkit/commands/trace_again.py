@@ -17,14 +17,14 @@ from raftkit.report.other_simulator import both_versions
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.repeating.recipe import SavedFailure, recipe, use_recorded_go
 from raftkit.runner.request import RunRequest
-from raftkit.runs.batch.plan.spec import load_spec
-from raftkit.runs.batch.record.journal import earlier_runs
-from raftkit.runs.batch.record.run_folder import case_folder, suite_of
-from raftkit.runs.gotest.replay import run_traced
-from raftkit.runs.past.history import STRESS_FILE, SavedRun
-from raftkit.runs.past.log_source import RecordedTrace
-from raftkit.runs.past.replay import changes_since, replay_file, run_in_new_child
-from raftkit.runs.past.untraced import UNTRACED_FILE, UntracedRun, UntracedRuns, was_made_at
+from raftkit.sessions.batch.plan.spec import load_spec
+from raftkit.sessions.batch.record.journal import earlier_runs
+from raftkit.sessions.batch.record.run_folder import case_folder, suite_of
+from raftkit.sessions.gotest.replay import run_traced
+from raftkit.sessions.saved.history import STRESS_FILE, SavedRun
+from raftkit.sessions.saved.log_source import RecordedTrace
+from raftkit.sessions.saved.replay import changes_since, replay_file, run_in_new_child
+from raftkit.sessions.saved.untraced import UNTRACED_FILE, UntracedRun, UntracedRuns, was_made_at
 from raftkit.support.files import read_json
 from raftkit.support.paths import TRACE_FILE
 from raftkit.support.processes.scratch_folder import ScratchFolder

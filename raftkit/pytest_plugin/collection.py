@@ -19,8 +19,8 @@ from raftkit.pytest_plugin.messages import ItemsCollected
 from raftkit.pytest_plugin.project import refuse_other_project, setting
 from raftkit.pytest_plugin.start_order import start_order
 from raftkit.pytest_plugin.worker import worker_of
-from raftkit.runs.profiles import is_skipped
-from raftkit.runs.test_session.plan import SessionPlan, SessionRun, result_order_key
+from raftkit.sessions.profiles import is_skipped
+from raftkit.sessions.test_session.plan import SessionPlan, SessionRun, result_order_key
 from raftkit.suite import Test, find_tests, load_suite
 from raftkit.support.paths import relative_path, suites_dir
 

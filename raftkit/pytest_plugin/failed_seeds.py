@@ -15,7 +15,7 @@ from raftkit.model import Result, Verdict
 from raftkit.support.option_values import SEED_BOUND
 
 if TYPE_CHECKING:
-    from raftkit.runs.test_session.plan import SessionRun
+    from raftkit.sessions.test_session.plan import SessionRun
 
 FailedSeeds: TypeAlias = dict[str, dict[str, int]]
 """For the key of a test, the name and the seed of each failed item.

@@ -20,8 +20,8 @@ from raftkit.pytest_plugin.channel import ControllerEnd, WorkerEnd, open_worker_
 
 if TYPE_CHECKING:
     from raftkit.pytest_plugin.choices import SharedChoices
-    from raftkit.runs.test_session.plan import SessionPlan
-    from raftkit.runs.test_session.settings import Settings
+    from raftkit.sessions.test_session.plan import SessionPlan
+    from raftkit.sessions.test_session.settings import Settings
 
 _SETTINGS = pytest.StashKey["Settings"]()
 _PLAN = pytest.StashKey["SessionPlan"]()
@@ -116,8 +116,8 @@ def receive_from_controller(config: pytest.Config, worker_input: dict[str, Any])
         config.stash[_CHOICES] = SharedChoices(**values["choices"])
     if "settings" in values:
         from raftkit.pytest_plugin.messages import decode
-        from raftkit.runs.test_session.plan import SessionPlan
-        from raftkit.runs.test_session.settings import Settings
+        from raftkit.sessions.test_session.plan import SessionPlan
+        from raftkit.sessions.test_session.settings import Settings
 
         config.stash[_SETTINGS] = decode(values["settings"], Settings)
         if "plan" in values:

@@ -11,8 +11,8 @@ from raftkit.pytest_plugin.handover import settings_of
 from raftkit.pytest_plugin.messages import FilesChanged, ImplementationRefused, RunResult, encode
 from raftkit.pytest_plugin.worker import worker_of
 from raftkit.runner.repeating.one_version import SourceChanged
-from raftkit.runs.test_session.plan import SessionRun
-from raftkit.runs.test_session.records import basic_record
+from raftkit.sessions.test_session.plan import SessionRun
+from raftkit.sessions.test_session.records import basic_record
 from raftkit.support.installation import pasteable
 from raftkit.support.text import sanitize_lines
 from raftkit.support.workflow_commands import escape_commands

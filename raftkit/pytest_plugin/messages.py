@@ -11,7 +11,7 @@ from typing import Any, TypeAlias
 import msgspec
 
 from raftkit.model import Result
-from raftkit.runs.test_session.plan import SessionPlan
+from raftkit.sessions.test_session.plan import SessionPlan
 
 
 class ItemsCollected(msgspec.Struct, frozen=True, kw_only=True, tag=True):

@@ -19,8 +19,8 @@ from raftkit.model import (
 from raftkit.model.log_levels import LogLevel, parse_log_level
 from raftkit.pytest_plugin.options import given_value
 from raftkit.pytest_plugin.project import setting
-from raftkit.runs.options import USUAL_LIMITS
-from raftkit.runs.test_session.settings import Settings
+from raftkit.sessions.options import USUAL_LIMITS
+from raftkit.sessions.test_session.settings import Settings
 from raftkit.support.machine_faults import fault_of
 from raftkit.support.option_values import nanoseconds, parse_duration, parse_latency, parse_seeds, parse_size
 from raftkit.support.output_files import OutputFile, make_folder, parse_output_path, refusal_of

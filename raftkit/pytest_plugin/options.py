@@ -72,7 +72,7 @@ def add_options(parser: pytest.Parser, taken: Collection[str] = ()) -> None:
 
 
 def _help_texts() -> dict[str, str]:
-    from raftkit.runs.options import RUN_OPTIONS, USUAL_LIMITS, WHICH_ORACLES
+    from raftkit.sessions.options import RUN_OPTIONS, USUAL_LIMITS, WHICH_ORACLES
 
     return {
         **RUN_OPTIONS,

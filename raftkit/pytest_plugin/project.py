@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from raftkit.pytest_plugin.options import given_value
-from raftkit.runs.options import USUAL_LIMITS
-from raftkit.runs.project_settings import MACHINE_KEYS, ProjectSettings, SettingsError, read_settings
+from raftkit.sessions.options import USUAL_LIMITS
+from raftkit.sessions.project_settings import MACHINE_KEYS, ProjectSettings, SettingsError, read_settings
 from raftkit.support.paths import suites_dir
 
 _PROJECT = pytest.StashKey["ProjectSettings | None"]()
@@ -39,7 +39,7 @@ def _is_used(config: pytest.Config, key: str) -> bool:
         return False
 
     if key in ("impl", "tests") and (project := _project_of(config)):
-        from raftkit.runs.service_settings import keys_unfit_for_service  # slow to import
+        from raftkit.sessions.service_settings import keys_unfit_for_service  # slow to import
 
         return key not in keys_unfit_for_service(project, given_value(config, "--impl") or "")
     return True

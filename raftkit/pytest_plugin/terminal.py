@@ -16,7 +16,7 @@ from raftkit.support.workflow_commands import escape_commands
 if TYPE_CHECKING:
     from raftkit.report.reported_result import ReportedResult
     from raftkit.runner.request import LogEvent
-    from raftkit.runs.test_session.results import SessionResults
+    from raftkit.sessions.test_session.results import SessionResults
 
 WHOLE_RUN = "raftkit::the whole run"
 

@@ -26,12 +26,12 @@ from raftkit.runner.explaining.examining_limits import marked_unexamined
 from raftkit.runner.judging.total_limit import account_of
 from raftkit.runner.repeating.one_version import SessionVersion, SourceChanged, VersionGuard, count_saves
 from raftkit.runner.request import LogEvent, RunRequest
-from raftkit.runs.after_verdict import SEARCH_FOR_CAUSES, failed_work
-from raftkit.runs.past.store import Traces
-from raftkit.runs.test_session.plan import SessionPlan
+from raftkit.sessions.after_verdict import SEARCH_FOR_CAUSES, failed_work
+from raftkit.sessions.saved.store import Traces
+from raftkit.sessions.test_session.plan import SessionPlan
 
 if TYPE_CHECKING:
-    from raftkit.runs.past.determinism import DeterminismCheck
+    from raftkit.sessions.saved.determinism import DeterminismCheck
 
 POLL_SECONDS = 0.05
 _WORKER = pytest.StashKey["PytestWorker"]()
@@ -73,7 +73,7 @@ class PytestWorker:
 
         self._determinism_check: DeterminismCheck | None = None
         if self._settings.check_determinism:
-            from raftkit.runs.past import determinism  # slow to import
+            from raftkit.sessions.saved import determinism  # slow to import
 
             self._determinism_check = determinism.DeterminismCheck(self._is_cancelled)
 

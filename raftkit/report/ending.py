@@ -4,7 +4,7 @@ A command only gathers facts in a :class:`CommandEnding`. The last line, the exi
 ``raftkit runs`` all take their verdict and their counts from it, so they cannot disagree.
 
 Exit code 0 means that a test has passed, and that nothing was proved against the implementation. So a command fails
-with a confirmed finding, even if every run has passed. ``raftkit/runs/batch/tally/findings.py`` decides that.
+with a confirmed finding, even if every run has passed. ``raftkit/sessions/batch/tally/findings.py`` decides that.
 
 Every change must keep these invariants:
 

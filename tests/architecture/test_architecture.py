@@ -38,19 +38,27 @@ ROOMS_UPWARDS = (
     *("contract", "simulator", "trace", "trace/meanings", "oracles", "linearizability"),
     *("field_rules", "explain", "report"),
     *("worlds", "cluster", "suite", "runner", "runner/gotest"),
-    *("runs", "runs/chaos", "runs/past", "runs/batch", "runs/gotest", "runs/test_session", "pytest_plugin"),
+    *(
+        "sessions",
+        "sessions/chaos",
+        "sessions/saved",
+        "sessions/batch",
+        "sessions/gotest",
+        "sessions/test_session",
+        "pytest_plugin",
+    ),
     *("commands", *(f"commands/{command}" for command in COMMANDS), "cli"),
 )
 """Each may import those before it."""
 BLIND = {
     "oracles": {"contract", "simulator"},  # they read events and nothing else
     "linearizability": {"contract", "simulator", "trace/meanings", "oracles"},
-    "runs/chaos": {"cluster", "suite", "runner", "runner/gotest"},  # it writes text
+    "sessions/chaos": {"cluster", "suite", "runner", "runner/gotest"},  # it writes text
     "field_rules": {"contract", "simulator", "oracles", "linearizability"},
     "explain": {"contract", "simulator"},
     "report": {"contract", "simulator"},
     **{f"commands/{command}": {"pytest_plugin"} for command in COMMANDS if command != "test"},
-    # What they share is in runs/batch.
+    # What they share is in sessions/batch.
     **{f"commands/{command}": {"pytest_plugin", "commands/stress"} for command in ("gotest", "grade")},
 }
 """What a room must not know although it lies below."""
@@ -67,7 +75,7 @@ WITHOUT_REAL_TIME = (
     "oracles",
     "linearizability",
     "suite",
-    "runs/chaos",
+    "sessions/chaos",
 )
 """Rooms in which everything follows from the seed."""
 IN_REAL_TIME = ("worlds/sandbox/", "worlds/go/", "worlds/program/")
@@ -123,7 +131,7 @@ def _room(path: Path) -> str:
 
 
 def _room_of(module: str) -> str:
-    """Return ``runs/past`` for ``raftkit.runs.past.store``, and ``trace`` for ``raftkit.trace.causality``."""
+    """Return ``sessions/saved`` for ``raftkit.sessions.saved.store``, and ``trace`` for ``raftkit.trace.causality``."""
     parts = module.split(".")[1:]
     return "/".join(parts[:2] if "/".join(parts[:2]) in ROOMS_UPWARDS else parts[:1])
 
@@ -173,9 +181,9 @@ READERS_OF_STORED_DATA = (
     "report/timeline/_page.py",
     "suite/_loader.py",
     "runner/repeating/recipe.py",
-    "runs/past/history.py",
-    "runs/batch/plan/spec.py",
-    "runs/open_failures/_files.py",
+    "sessions/saved/history.py",
+    "sessions/batch/plan/spec.py",
+    "sessions/open_failures/_files.py",
     "commands/grade/",
 )
 

@@ -23,7 +23,7 @@ def test_a_pass_of_another_test_leaves_a_failure_open_and_its_own_pass_closes_it
     assert (run_test("TestBasicAgree2B"), run_test("TestInitialElection2A")) == (1, 0)
     listed = run_raftkit("runs", cwd=tmp_path).stdout
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("raftkit.runs.past.log_source._is_piped", lambda: False)
+    monkeypatch.setattr("raftkit.sessions.saved.log_source._is_piped", lambda: False)
     for command in (["why"], ["logs"], ["timeline"], ["export", "--shiviz"]):
         assert run(command) == 0
         note = re.search(r"unfixed failure of TestBasicAgree2B from (.+)", capfd.readouterr().err)

@@ -94,7 +94,7 @@ import sys
 import raftkit.suite
 from raftkit.cli import main
 from raftkit.commands.test import checking, selection
-from raftkit.runs.batch.plan.second_runs import _checks
+from raftkit.sessions.batch.plan.second_runs import _checks
 
 def interrupt(*arguments):
     raise KeyboardInterrupt

@@ -14,7 +14,7 @@ from raftkit.cli.commands import run
 from raftkit.cli.commands_page import commands_page
 from raftkit.cli.help_text import FULL_HELP_ROWS, OTHER_COMMANDS, STUDENTS_COMMANDS, options
 from raftkit.commands.zoo.session import ZooOptions
-from raftkit.runs.batch.plan.options import BatchOptions
+from raftkit.sessions.batch.plan.options import BatchOptions
 from raftkit.support.exit_codes import Exit
 
 
@@ -99,7 +99,7 @@ def test_the_old_name_of_an_option_leads_to_the_new_one(
 def test_all_batches_read_the_same_options(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     given: list[BatchOptions] = []
     monkeypatch.setattr("raftkit.commands.gotest.command.run_gotest", given.append)
-    monkeypatch.setattr("raftkit.runs.batch.session.run_batch", lambda _, options: given.append(options))
+    monkeypatch.setattr("raftkit.sessions.batch.session.run_batch", lambda _, options: given.append(options))
     assert run([name, "--impl", "reference", "--page", "--archive", "-n", "7"]) == 0
     assert [(each.page, each.keep, each.runs) for each in given] == [(True, "all", 7)]
 

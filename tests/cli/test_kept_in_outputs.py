@@ -7,8 +7,8 @@ from xml.etree import ElementTree
 import pytest
 
 from raftkit.model import Verdict
-from raftkit.runs.batch.record.journal import Entry
-from raftkit.runs.batch.tally.run_warnings import MOST_WARNINGS, TOO_MANY, RunWarnings
+from raftkit.sessions.batch.record.journal import Entry
+from raftkit.sessions.batch.tally.run_warnings import MOST_WARNINGS, TOO_MANY, RunWarnings
 
 
 @pytest.mark.slow

@@ -21,7 +21,7 @@ from typer.main import get_command
 from raftkit.cli import app
 from raftkit.cli.commands import run
 from raftkit.pytest_plugin.options import add_options
-from raftkit.runs.past.store import make_run_folder
+from raftkit.sessions.saved.store import make_run_folder
 
 INPUTS = {
     "gotest": {"--impl"},

@@ -15,7 +15,7 @@ from raftkit.errors import NoSuchRun
 from raftkit.model import TOTAL_LIMIT, Clock, Failure, Result, Verdict
 from raftkit.report.failure.advised_commands import advised_commands, with_argument
 from raftkit.report.reported_result import ReportedResult
-from raftkit.runs.past.lookup import all_runs, find_run
+from raftkit.sessions.saved.lookup import all_runs, find_run
 from raftkit.support.paths import impls_dir
 from raftkit.support.run_names import failure_id
 
@@ -122,7 +122,7 @@ def test_an_id_opens_exactly_one_failure(project, monkeypatch):
         assert find_run(failure_id(RUN, case)).case == case
     with pytest.raises(NoSuchRun, match="may have been removed"):
         find_run("k7x2m")
-    monkeypatch.setattr("raftkit.runs.past.lookup.failure_id", lambda run, case: "k7x2m")
+    monkeypatch.setattr("raftkit.sessions.saved.lookup.failure_id", lambda run, case: "k7x2m")
     with pytest.raises(NoSuchRun, match="several failures"):
         find_run("k7x2m")
 

@@ -12,7 +12,7 @@ import pytest
 from waiting import PATIENCE_SECONDS, wait_for, wait_until_ended
 
 from raftkit.cli.commands import run
-from raftkit.runs.past.lookup import find_run
+from raftkit.sessions.saved.lookup import find_run
 from raftkit.support.paths import impls_dir
 from raftkit.support.run_names import FAILURE_ID
 

@@ -13,7 +13,7 @@ from raftkit.cli.commands import run
 from raftkit.cli.help_text import options
 from raftkit.cli.options import read_limits
 from raftkit.model import SECOND, Clock, Limits, RunMode
-from raftkit.runs.options import mode_options
+from raftkit.sessions.options import mode_options
 from raftkit.support.exit_codes import Exit
 
 ANOTHER_MEANING = {
@@ -45,7 +45,7 @@ def parsed(monkeypatch: pytest.MonkeyPatch) -> list[Any]:
     given: list[Any] = []
     monkeypatch.setattr("raftkit.commands.test.session.run_session", given.append)
     monkeypatch.setattr("raftkit.commands.gotest.command.run_gotest", given.append)
-    monkeypatch.setattr("raftkit.runs.batch.session.run_batch", lambda _, options: given.append(options))
+    monkeypatch.setattr("raftkit.sessions.batch.session.run_batch", lambda _, options: given.append(options))
     return given
 
 

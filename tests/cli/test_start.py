@@ -113,9 +113,9 @@ STORED_FAILURE = Path(__file__).parents[1] / "end_to_end/stored/v5/lab/tries/Tes
 @pytest.mark.parametrize(
     ("arguments", "used"),
     [
-        (["why", "failure"], "raftkit.runs.past.text"),
+        (["why", "failure"], "raftkit.sessions.saved.text"),
         (["logs", "failure"], "raftkit.report.log_view"),
-        (["runs"], "raftkit.runs.past.history"),
+        (["runs"], "raftkit.sessions.saved.history"),
         (["docs", "go"], "raftkit.cli.commands"),
     ],
     ids=["why", "logs", "runs", "docs"],

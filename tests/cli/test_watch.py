@@ -17,7 +17,7 @@ from waiting import children, wait_until_ended
 
 from raftkit.cli.commands import run
 from raftkit.runner.repeating.tested_source import TRUSTED
-from raftkit.runs.batch.saved_files import SavedFiles, WatchedFiles
+from raftkit.sessions.batch.saved_files import SavedFiles, WatchedFiles
 from raftkit.support.file_stamps import scan_folders
 from raftkit.support.paths import impls_dir
 

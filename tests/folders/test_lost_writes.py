@@ -13,8 +13,8 @@ from raftkit.model import DiskModel, Result, RunMode, Verdict
 from raftkit.model.file_changes import MadeChange
 from raftkit.model.files import FileChange, FolderOperation
 from raftkit.report.ending import CommandEnding
-from raftkit.runs.batch.plan import offered_parts
-from raftkit.runs.options import mode_options
+from raftkit.sessions.batch.plan import offered_parts
+from raftkit.sessions.options import mode_options
 from raftkit.suite import find_tests
 from raftkit.support.paths import impls_dir, suites_dir
 

@@ -8,7 +8,7 @@ import pytest
 # Pytester forgets the modules that an inner run imports. PyYAML's C half does not bear being imported
 # twice, and a module that a test patches must be the one that is used: load them before.
 for name in (
-    "runs.test_session.results",
+    "sessions.test_session.results",
     "pytest_plugin.collection",
     "commands.test.session",
     "support.paths",

@@ -3,8 +3,8 @@
 from itertools import permutations
 
 from raftkit.model import SECOND, Result, Verdict
-from raftkit.runs.test_session.ledger import Ledger
-from raftkit.runs.test_session.plan import SessionPlan
+from raftkit.sessions.test_session.ledger import Ledger
+from raftkit.sessions.test_session.plan import SessionPlan
 
 NO_PLAN = SessionPlan(seeds=[])
 

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from raftkit.model import Result, Verdict
-from raftkit.runs.past.store import RUNS_KEPT, Traces, make_run_folder
+from raftkit.sessions.saved.store import RUNS_KEPT, Traces, make_run_folder
 
 
 def result(verdict: Verdict, trace: str) -> Result:

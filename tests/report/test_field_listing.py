@@ -23,8 +23,8 @@ from raftkit.field_rules.recording.records import (
 from raftkit.model import MS
 from raftkit.report.failure.field_listing import field_lines
 from raftkit.report.timeline._fields import fields_for_page
-from raftkit.runs.past.field_changes import load_changes
-from raftkit.runs.past.lookup import find_failure
+from raftkit.sessions.saved.field_changes import load_changes
+from raftkit.sessions.saved.lookup import find_failure
 from raftkit.trace import ServerCrashed
 
 SITE = Site("raft.go", 7, 7, "commit", SiteKind.PLAIN, -1, True, (), (), ())

@@ -31,8 +31,8 @@ from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen.console import Console
 from raftkit.report.screen.folding import fit
 from raftkit.report.screen.last_screen import shrunk
-from raftkit.runs.past.history import DefectReport
-from raftkit.runs.past.session_defects import session_defects
+from raftkit.sessions.saved.history import DefectReport
+from raftkit.sessions.saved.session_defects import session_defects
 
 UNKNOWN = Explanation(source="", rule="")
 

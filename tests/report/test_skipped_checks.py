@@ -15,12 +15,12 @@ from stress_fakes import asked, entry
 from raftkit.model import NotJudged, Result, Verdict, suspicions_of
 from raftkit.report.ending import CommandEnding
 from raftkit.report.screen.console import last_line
-from raftkit.runs.batch.record.checked_run import CheckedRun
-from raftkit.runs.batch.record.journal import JOURNAL_FILE, Journal
-from raftkit.runs.batch.tally.progress import RunProgress
-from raftkit.runs.batch.views.summary import summary_lines
-from raftkit.runs.past.history import SavedRun
-from raftkit.runs.past.text import run_text
+from raftkit.sessions.batch.record.checked_run import CheckedRun
+from raftkit.sessions.batch.record.journal import JOURNAL_FILE, Journal
+from raftkit.sessions.batch.tally.progress import RunProgress
+from raftkit.sessions.batch.views.summary import summary_lines
+from raftkit.sessions.saved.history import SavedRun
+from raftkit.sessions.saved.text import run_text
 from raftkit.support.paths import impls_dir
 
 UNREAD_RUN = ("--impl", "raft.py", "--seed", "1", "-j", "1", "-q")

@@ -11,7 +11,7 @@ from raftkit.errors import ContractError
 from raftkit.model import SECOND, USUAL_MODE, Clock, Limits, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
-from raftkit.runs.options import run_options
+from raftkit.sessions.options import run_options
 from raftkit.suite import find_tests, suites_dir
 from raftkit.worlds.faster_clocks import FasterClocks
 from raftkit.worlds.messages import Idle, RaceAccess, ServerRaised, StuckThread

@@ -26,11 +26,11 @@ from raftkit.model import Failure
 from raftkit.report.failure.decided import Decided
 from raftkit.report.failure.needs import Needs
 from raftkit.runner.repeating.recipe import SavedFailure
-from raftkit.runs.batch.plan.spec import BatchSpec
-from raftkit.runs.batch.record.journal import Entry
-from raftkit.runs.open_failures._files import StoredRecord
-from raftkit.runs.past.history import RunReport
-from raftkit.runs.past.untraced import UntracedRuns
+from raftkit.sessions.batch.plan.spec import BatchSpec
+from raftkit.sessions.batch.record.journal import Entry
+from raftkit.sessions.open_failures._files import StoredRecord
+from raftkit.sessions.saved.history import RunReport
+from raftkit.sessions.saved.untraced import UntracedRuns
 from raftkit.trace._reader import _KINDS
 
 PINNED = Path(__file__).with_name("stored_keys.txt")

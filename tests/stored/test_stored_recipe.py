@@ -12,8 +12,8 @@ from raftkit.model.harshness import Harshness
 from raftkit.runner import RunRequest
 from raftkit.runner.repeating.recipe import load_failure, recipe
 from raftkit.runner.repeating.tested_source import Implementation
-from raftkit.runs.batch.plan.seeds import Seeds
-from raftkit.runs.batch.plan.spec import BatchError, BatchSpec, load_spec
+from raftkit.sessions.batch.plan.seeds import Seeds
+from raftkit.sessions.batch.plan.spec import BatchError, BatchSpec, load_spec
 from raftkit.stored.batch import BATCH_FORMAT, upgrade_batch
 from raftkit.stored.open_failures import upgrade_open_failures
 from raftkit.stored.recipe import upgrade_command

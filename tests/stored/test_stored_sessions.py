@@ -8,9 +8,9 @@ from raftkit.errors import NothingToRepeat
 from raftkit.model import SIMULATOR_VERSION
 from raftkit.model.harshness import Harshness
 from raftkit.model.log_topics import PRINTED
-from raftkit.runs.open_failures import find_repeats
-from raftkit.runs.past.history import SavedRun
-from raftkit.runs.past.text import run_text
+from raftkit.sessions.open_failures import find_repeats
+from raftkit.sessions.saved.history import SavedRun
+from raftkit.sessions.saved.text import run_text
 from raftkit.stored.open_failures import OPEN_FAILURES_FORMAT
 from raftkit.trace import read_trace
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from raftkit.errors import SuiteError
-from raftkit.runs.past.test_names import lasting_name, suite_name, test_name
+from raftkit.sessions.saved.test_names import lasting_name, suite_name, test_name
 from raftkit.suite import find_tests, load_suite, suites_dir
 from raftkit.suite._search import suites_below, suites_with_test
 from raftkit.suite._yaml_nodes import read_bytes

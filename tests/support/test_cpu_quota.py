@@ -8,7 +8,7 @@ from raftkit_command import run_raftkit
 
 from raftkit.cli import doctor
 from raftkit.cli.options import parse_jobs
-from raftkit.runs.batch.workers import cores_and_signals
+from raftkit.sessions.batch.workers import cores_and_signals
 from raftkit.support.exit_codes import Exit
 from raftkit.support.processes.cpu_quota import cpu_quota_cores
 

@@ -11,7 +11,7 @@ from raftkit.model import Failure, Limits, Result, RunMode, Verdict
 from raftkit.report.trace_diff import compare
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
-from raftkit.runs.past.replay import first_difference
+from raftkit.sessions.saved.replay import first_difference
 from raftkit.suite.steps.variables import Sleep
 from raftkit.trace import Trace, read_trace
 from raftkit.trace._events import EVENTS

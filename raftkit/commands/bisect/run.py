@@ -6,11 +6,11 @@ from dataclasses import dataclass
 from raftkit.commands.bisect.compare import Comparison, KindComparison, VersionChange
 from raftkit.model import Blame
 from raftkit.report.ending import RunVerdict
-from raftkit.runs.batch.loop import BatchLoop
-from raftkit.runs.batch.plan.planner import Chunk, PlannedRun
-from raftkit.runs.batch.record.journal import JOURNAL_FILE, Entry, read_journal
-from raftkit.runs.batch.tally.progress import RunProgress
-from raftkit.runs.past.text import blame_in
+from raftkit.sessions.batch.loop import BatchLoop
+from raftkit.sessions.batch.plan.planner import Chunk, PlannedRun
+from raftkit.sessions.batch.record.journal import JOURNAL_FILE, Entry, read_journal
+from raftkit.sessions.batch.tally.progress import RunProgress
+from raftkit.sessions.saved.text import blame_in
 
 MOST_SEEDS = 20
 """Failing seeds of a test whose neighbours are tried."""

@@ -16,27 +16,27 @@ from raftkit.report.screen.terminal import print_error, say
 from raftkit.runner.repeating.one_version import VersionGuard
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runner.setup.subject import scope_for
-from raftkit.runs.after_verdict import SEARCH_FOR_CAUSES, after_verdict
-from raftkit.runs.batch.loop import BatchLoop
-from raftkit.runs.batch.plan.options import BatchOptions, StopCondition
-from raftkit.runs.batch.plan.spec import BatchError, BatchSpec
-from raftkit.runs.batch.plan.subjects import name_tests
-from raftkit.runs.batch.record.batch_folder import (
+from raftkit.sessions.after_verdict import SEARCH_FOR_CAUSES, after_verdict
+from raftkit.sessions.batch.loop import BatchLoop
+from raftkit.sessions.batch.plan.options import BatchOptions, StopCondition
+from raftkit.sessions.batch.plan.spec import BatchError, BatchSpec
+from raftkit.sessions.batch.plan.subjects import name_tests
+from raftkit.sessions.batch.record.batch_folder import (
     begin,
     lock_run,
     refuse_used_folder,
     refuse_users_folder,
     run_folder,
 )
-from raftkit.runs.batch.tally.defects import GROUPS_IN_SUMMARY
-from raftkit.runs.batch.views.live_view import open_view
-from raftkit.runs.batch.views.reporters import JsonSummary
-from raftkit.runs.batch.workers.cores_and_signals import cores, interrupt_on_signals
-from raftkit.runs.batch.workers.pool import Pool, open_pool
-from raftkit.runs.batch.workers.suite_worker import SuiteWorker
-from raftkit.runs.batch.workers.task import BatchTask, TaskFiles
-from raftkit.runs.past.history import RUN_FILE
-from raftkit.runs.shown_build import make_first_build
+from raftkit.sessions.batch.tally.defects import GROUPS_IN_SUMMARY
+from raftkit.sessions.batch.views.live_view import open_view
+from raftkit.sessions.batch.views.reporters import JsonSummary
+from raftkit.sessions.batch.workers.cores_and_signals import cores, interrupt_on_signals
+from raftkit.sessions.batch.workers.pool import Pool, open_pool
+from raftkit.sessions.batch.workers.suite_worker import SuiteWorker
+from raftkit.sessions.batch.workers.task import BatchTask, TaskFiles
+from raftkit.sessions.saved.history import RUN_FILE
+from raftkit.sessions.shown_build import make_first_build
 from raftkit.suite import Test
 from raftkit.support.exit_codes import Exit
 from raftkit.support.files import AtomicFile

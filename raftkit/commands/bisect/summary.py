@@ -13,10 +13,10 @@ from raftkit.commands.bisect.compare import (
 )
 from raftkit.commands.bisect.run import Bisect
 from raftkit.report.ending import RunVerdict
-from raftkit.runs.batch.record.run_folder import repeat_test
-from raftkit.runs.batch.tally.counts import Line, rate_text
-from raftkit.runs.batch.tally.statistics import Interval, percent
-from raftkit.runs.batch.views.summary import failure_title, last_lines
+from raftkit.sessions.batch.record.run_folder import repeat_test
+from raftkit.sessions.batch.tally.counts import Line, rate_text
+from raftkit.sessions.batch.tally.statistics import Interval, percent
+from raftkit.sessions.batch.views.summary import failure_title, last_lines
 from raftkit.support.option_values import seeds_text
 from raftkit.support.text import format_count, pluralize, sanitize_line, shorten
 

@@ -24,8 +24,8 @@ from raftkit.runner.gotest.tracing.taps import read_taps
 from raftkit.runner.gotest.tracing.tracer import COMPARED_BYTES, outline
 from raftkit.runner.purpose import ForDelve
 from raftkit.runner.setup.find_test import find_test
-from raftkit.runs.gotest.replay import read_saved_output
-from raftkit.runs.past.replay import ReplayPlan, first_difference
+from raftkit.sessions.gotest.replay import read_saved_output
+from raftkit.sessions.saved.replay import ReplayPlan, first_difference
 from raftkit.support.paths import OUTPUT_FILE, TRACE_FILE
 from raftkit.trace import TestBegan, read_trace
 from raftkit.worlds.go import (

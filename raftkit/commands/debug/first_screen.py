@@ -2,7 +2,7 @@
 
 from raftkit.explain.server_names import blamed_headline
 from raftkit.report.screen.terminal import say
-from raftkit.runs.past.replay import ReplayPlan
+from raftkit.sessions.saved.replay import ReplayPlan
 from raftkit.support.text import sanitize_line
 
 DELVE_COMMANDS = """\

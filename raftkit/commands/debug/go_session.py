@@ -28,7 +28,7 @@ from raftkit.commands.debug.searches import DebugOptions, searches_for
 from raftkit.errors import RaftkitError
 from raftkit.model import seconds
 from raftkit.report.screen.terminal import open_screen, say
-from raftkit.runs.past.replay import ReplayPlan
+from raftkit.sessions.saved.replay import ReplayPlan
 from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import TRACE_FILE
 from raftkit.support.processes.scratch_folder import ScratchFolder

@@ -14,8 +14,8 @@ from raftkit.runner.instruments.line_visits import LineStop, Visit
 from raftkit.runner.instruments.missed_saves import MissedSaves
 from raftkit.runner.purpose import ForDebugger
 from raftkit.runner.request import RunRequest
-from raftkit.runs.past.replay import Replay, ReplayPlan, replay_file
-from raftkit.runs.past.replay_text import show_replay
+from raftkit.sessions.saved.replay import Replay, ReplayPlan, replay_file
+from raftkit.sessions.saved.replay_text import show_replay
 from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import TRACE_FILE
 

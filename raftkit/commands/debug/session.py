@@ -7,8 +7,8 @@ from raftkit.commands.debug.searches import DebugOptions
 from raftkit.contract.languages import Ability
 from raftkit.errors import NoSuchRun, RaftkitError
 from raftkit.runner.setup.left_out import refuse_mode
-from raftkit.runs.past.history import SavedRun
-from raftkit.runs.past.replay import plan_replay
+from raftkit.sessions.saved.history import SavedRun
+from raftkit.sessions.saved.replay import plan_replay
 from raftkit.support.exit_codes import Exit
 
 

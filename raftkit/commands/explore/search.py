@@ -20,7 +20,7 @@ from raftkit.errors import RaftkitError
 from raftkit.model import Result, Verdict
 from raftkit.model.failure_kinds import is_unsafe
 from raftkit.runner.request import RunRequest
-from raftkit.runs.batch.record.journal import Journal, read_journal
+from raftkit.sessions.batch.record.journal import Journal, read_journal
 from raftkit.trace import Event, RpcSent, read_trace
 
 

@@ -27,10 +27,10 @@ from raftkit.runner.repeating.tested_source import (
     implementation,
 )
 from raftkit.runner.request import RunRequest
-from raftkit.runs.batch.plan.subjects import name_of_raft
-from raftkit.runs.batch.record.folder_lock import FolderInUse, lock_folder
-from raftkit.runs.batch.workers.cores_and_signals import cores, interrupt_on_signals
-from raftkit.runs.past.store import hide_from_git
+from raftkit.sessions.batch.plan.subjects import name_of_raft
+from raftkit.sessions.batch.record.folder_lock import FolderInUse, lock_folder
+from raftkit.sessions.batch.workers.cores_and_signals import cores, interrupt_on_signals
+from raftkit.sessions.saved.store import hide_from_git
 from raftkit.support.exit_codes import Exit
 from raftkit.support.output_files import free_path, may_replace
 from raftkit.support.output_kinds import SUITE

@@ -1,4 +1,4 @@
 """``raftkit gotest``: turns its options into a batch, and prints what only this command prints.
 
-``raftkit/runner/gotest`` builds, runs and traces one test, and ``raftkit/runs/gotest`` makes stored runs of that.
+``raftkit/runner/gotest`` builds, runs and traces one test, and ``raftkit/sessions/gotest`` makes stored runs of that.
 """

@@ -2,8 +2,8 @@
 
 from dataclasses import replace
 
-from raftkit.runs.batch.plan.options import BatchOptions
-from raftkit.runs.open_failures import FailedRuns, with_changes
+from raftkit.sessions.batch.plan.options import BatchOptions
+from raftkit.sessions.open_failures import FailedRuns, with_changes
 
 
 def with_settings_of(repeat: FailedRuns, options: BatchOptions) -> BatchOptions:

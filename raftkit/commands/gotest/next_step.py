@@ -8,10 +8,10 @@ from raftkit.model.harshness import Harshness
 from raftkit.report.reported_result import next_line
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.labs import is_service, names_a_lab
-from raftkit.runs.batch.plan.options import BatchOptions
-from raftkit.runs.batch.plan.planner import has_further_runs
-from raftkit.runs.batch.plan.spec import BatchSpec
-from raftkit.runs.options import gotest_options
+from raftkit.sessions.batch.plan.options import BatchOptions
+from raftkit.sessions.batch.plan.planner import has_further_runs
+from raftkit.sessions.batch.plan.spec import BatchSpec
+from raftkit.sessions.options import gotest_options
 
 MANY_RUNS = 100
 """What ``next`` suggests for each test, as the guides do. So many passes rule out a failure rate above 3 %."""

@@ -10,12 +10,12 @@ from raftkit.report.files.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen.console import Console, ProgressLine
 from raftkit.report.screen.terminal import open_screen
-from raftkit.runs.batch.record.journal import Entry
-from raftkit.runs.batch.tally.defects import for_screen
-from raftkit.runs.batch.tally.progress import RunProgress
-from raftkit.runs.batch.views.live_view import output_lines
-from raftkit.runs.batch.views.reporters import ResultFile, View
-from raftkit.runs.batch.views.summary import group_report, left_lines
+from raftkit.sessions.batch.record.journal import Entry
+from raftkit.sessions.batch.tally.defects import for_screen
+from raftkit.sessions.batch.tally.progress import RunProgress
+from raftkit.sessions.batch.views.live_view import output_lines
+from raftkit.sessions.batch.views.reporters import ResultFile, View
+from raftkit.sessions.batch.views.summary import group_report, left_lines
 from raftkit.support.output_files import OutputFile
 from raftkit.support.output_kinds import JSON_REPORT
 from raftkit.support.processes.stats import command_seconds

@@ -35,7 +35,7 @@ from raftkit.commands.grade.suite_trial import own_tests
 from raftkit.errors import MachineFault
 from raftkit.report.screen.terminal import print_error
 from raftkit.runner.child.client import RunCancelled, never_cancel
-from raftkit.runs.after_verdict import SEARCH_FOR_CAUSES, after_verdict
+from raftkit.sessions.after_verdict import SEARCH_FOR_CAUSES, after_verdict
 from raftkit.suite import suites_dir
 from raftkit.support.machine_faults import container_memory_bytes
 from raftkit.support.output_files import OutputFile
@@ -53,7 +53,7 @@ TIME_IS_UP = (
 
 
 class DeadlinePool:
-    """Makes runs one after another, until the time is up; a :class:`~raftkit.runs.batch.workers.pool.Pool`.
+    """Makes runs one after another, until the time is up; a :class:`~raftkit.sessions.batch.workers.pool.Pool`.
 
     Args:
         is_over: Whether the time is up; asked ten times a second. A run under way is given up then.

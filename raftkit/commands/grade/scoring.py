@@ -49,8 +49,8 @@ from raftkit.commands.grade.unwritten_parts import with_unwritten
 from raftkit.errors import Refusal
 from raftkit.model import SECOND, Clock, RunMode, Verdict
 from raftkit.report.reported_result import repeat_command
-from raftkit.runs.batch.record.run_folder import repeat_gotest
-from raftkit.runs.options import gotest_options, run_options
+from raftkit.sessions.batch.record.run_folder import repeat_gotest
+from raftkit.sessions.options import gotest_options, run_options
 from raftkit.suite import suites_dir
 from raftkit.support.option_values import duration_text
 

@@ -14,7 +14,7 @@ from raftkit.commands.grade.submissions.submission import MOST_NOTED, Submission
 from raftkit.report.screen.terminal import say
 from raftkit.runner.repeating.one_version import SessionVersion, VersionGuard
 from raftkit.runner.repeating.tested_source import text_digest
-from raftkit.runs.batch.workers.pool import Pool
+from raftkit.sessions.batch.workers.pool import Pool
 from raftkit.support.paths import is_code, relative_path
 from raftkit.support.text import sanitize_line, sanitize_lines
 

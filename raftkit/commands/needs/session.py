@@ -31,13 +31,13 @@ from raftkit.report.failure.needs import NEEDS_FILE, OPEN_SEARCH_FILE
 from raftkit.report.screen.terminal import open_screen
 from raftkit.runner.child.client import RunCancelled
 from raftkit.runner.setup.find_test import find_test
-from raftkit.runs.after_verdict import after_verdict
-from raftkit.runs.batch.workers.cores_and_signals import cores
-from raftkit.runs.chaos import TEST
-from raftkit.runs.course_tests import has_course_test
-from raftkit.runs.past.examine_saved import is_in_place, result_to_repeat
-from raftkit.runs.past.history import SavedRun
-from raftkit.runs.past.replay import ReplayPlan, plan_replay
+from raftkit.sessions.after_verdict import after_verdict
+from raftkit.sessions.batch.workers.cores_and_signals import cores
+from raftkit.sessions.chaos import TEST
+from raftkit.sessions.course_tests import has_course_test
+from raftkit.sessions.saved.examine_saved import is_in_place, result_to_repeat
+from raftkit.sessions.saved.history import SavedRun
+from raftkit.sessions.saved.replay import ReplayPlan, plan_replay
 from raftkit.suite import Test
 from raftkit.support.files import AtomicFile
 

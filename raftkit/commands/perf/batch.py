@@ -14,14 +14,14 @@ from raftkit.model.metrics import METRICS
 from raftkit.report.ending import CommandEnding
 from raftkit.report.screen.terminal import say
 from raftkit.runner.request import RunRequest
-from raftkit.runs.batch.plan.options import BatchOptions
-from raftkit.runs.batch.plan.spec import BatchSpec
-from raftkit.runs.batch.tally.counts import Line
-from raftkit.runs.batch.tally.progress import RunProgress
-from raftkit.runs.batch.views.reporters import View
-from raftkit.runs.batch.views.summary import left_lines
-from raftkit.runs.batch.workers.suite_worker import SuiteWorker
-from raftkit.runs.batch.workers.task import BatchTask, TaskWorker
+from raftkit.sessions.batch.plan.options import BatchOptions
+from raftkit.sessions.batch.plan.spec import BatchSpec
+from raftkit.sessions.batch.tally.counts import Line
+from raftkit.sessions.batch.tally.progress import RunProgress
+from raftkit.sessions.batch.views.reporters import View
+from raftkit.sessions.batch.views.summary import left_lines
+from raftkit.sessions.batch.workers.suite_worker import SuiteWorker
+from raftkit.sessions.batch.workers.task import BatchTask, TaskWorker
 from raftkit.suite import Test
 from raftkit.support.text import listed, sanitize_line
 from raftkit.trace import TraceError, read_trace

@@ -10,7 +10,7 @@ from raftkit.commands.perf.compare import Change
 from raftkit.model import MS
 from raftkit.report.ending import RunVerdict
 from raftkit.report.files.json_report import VERSIONS
-from raftkit.runs.batch.views.summary import group_report
+from raftkit.sessions.batch.views.summary import group_report
 
 
 def perf_report(

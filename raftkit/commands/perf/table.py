@@ -10,7 +10,7 @@ from raftkit.commands.perf.compare import BETTER, FEWEST_SEEDS, WORSE, Change, c
 from raftkit.commands.perf.figures import Figures
 from raftkit.model.metrics import METRICS
 from raftkit.report.screen.last_screen import COLUMNS
-from raftkit.runs.batch.tally.counts import Line
+from raftkit.sessions.batch.tally.counts import Line
 from raftkit.support.option_values import latency_text
 from raftkit.support.text import format_count, pluralize
 

@@ -12,7 +12,7 @@ from raftkit.commands.shrink.suite_tree import Quoted, Tree, put, suite_text, te
 from raftkit.commands.suite_output import portable_message, portable_path, portable_repeat
 from raftkit.course.names import rename_tests
 from raftkit.report.reported_result import repeat_command
-from raftkit.runs.options import run_options
+from raftkit.sessions.options import run_options
 from raftkit.support.option_values import seeds_phrase
 from raftkit.support.paths import relative_path
 from raftkit.support.text import pluralize, sanitize_line

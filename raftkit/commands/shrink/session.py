@@ -29,9 +29,9 @@ from raftkit.runner.repeating.one_version import SessionVersion, VersionGuard
 from raftkit.runner.repeating.tested_source import implementation
 from raftkit.runner.request import RunRequest
 from raftkit.runner.setup.subject import implementation_name, scope_for
-from raftkit.runs.batch.workers.cores_and_signals import cores, interrupt_on_signals
-from raftkit.runs.past.lookup import find_run
-from raftkit.runs.past.replay import plan_replay
+from raftkit.sessions.batch.workers.cores_and_signals import cores, interrupt_on_signals
+from raftkit.sessions.saved.lookup import find_run
+from raftkit.sessions.saved.replay import plan_replay
 from raftkit.support.exit_codes import Exit
 from raftkit.support.output_files import free_path
 from raftkit.support.paths import impls_dir, relative_path

@@ -10,7 +10,7 @@ from raftkit.model import Result
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunCancelled, RunnerClient
 from raftkit.runner.request import RunRequest
-from raftkit.runs.batch.workers.pool import LocalPool
+from raftkit.sessions.batch.workers.pool import LocalPool
 from raftkit.support.processes.scratch_folder import ScratchFolder
 
 

@@ -21,27 +21,27 @@ from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runner.setup.go_lab import edition_for
 from raftkit.runner.setup.left_out import impossible_faults, runnable_tests
 from raftkit.runner.setup.subject import implementation_name, scope_for
-from raftkit.runs.batch.finding_search import FindingSearch
-from raftkit.runs.batch.plan.offered_parts import lacking_part, offered_parts
-from raftkit.runs.batch.plan.options import BatchOptions
-from raftkit.runs.batch.plan.second_runs import EXAMINING, FailureToExplain, choose_explained
-from raftkit.runs.batch.plan.spec import BatchSpec, PlannedTest
-from raftkit.runs.batch.plan.subjects import load_implementation, name_of_raft, name_tests, selection_of
-from raftkit.runs.batch.record.journal import Entry
-from raftkit.runs.batch.session import (
+from raftkit.sessions.batch.finding_search import FindingSearch
+from raftkit.sessions.batch.plan.offered_parts import lacking_part, offered_parts
+from raftkit.sessions.batch.plan.options import BatchOptions
+from raftkit.sessions.batch.plan.second_runs import EXAMINING, FailureToExplain, choose_explained
+from raftkit.sessions.batch.plan.spec import BatchSpec, PlannedTest
+from raftkit.sessions.batch.plan.subjects import load_implementation, name_of_raft, name_tests, selection_of
+from raftkit.sessions.batch.record.journal import Entry
+from raftkit.sessions.batch.session import (
     BatchCommand,
 )
-from raftkit.runs.batch.tally.counts import Line
-from raftkit.runs.batch.tally.progress import RunProgress
-from raftkit.runs.batch.views.reporters import BatchReporter, JsonSummary, ResultFile
-from raftkit.runs.batch.workers.pool import LocalPool
-from raftkit.runs.batch.workers.suite_worker import SuiteWorker
-from raftkit.runs.batch.workers.task import BatchTask, TaskWorker
-from raftkit.runs.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, TEST, ChaosOptions
-from raftkit.runs.past.examine_saved import find_unexamined
-from raftkit.runs.past.history import SavedRun
-from raftkit.runs.profiles import tests_in_profile
-from raftkit.runs.shown_build import go_lines, make_first_build
+from raftkit.sessions.batch.tally.counts import Line
+from raftkit.sessions.batch.tally.progress import RunProgress
+from raftkit.sessions.batch.views.reporters import BatchReporter, JsonSummary, ResultFile
+from raftkit.sessions.batch.workers.pool import LocalPool
+from raftkit.sessions.batch.workers.suite_worker import SuiteWorker
+from raftkit.sessions.batch.workers.task import BatchTask, TaskWorker
+from raftkit.sessions.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, TEST, ChaosOptions
+from raftkit.sessions.profiles import tests_in_profile
+from raftkit.sessions.saved.examine_saved import find_unexamined
+from raftkit.sessions.saved.history import SavedRun
+from raftkit.sessions.shown_build import go_lines, make_first_build
 from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.support.text import pluralize, sanitize_line
 

@@ -2,11 +2,11 @@
 
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.explaining.examining_limits import EXAMINING_SECONDS, expected_seconds
-from raftkit.runs.batch.failure_search import FailureSearch
-from raftkit.runs.batch.plan.second_runs import FailureToExplain
-from raftkit.runs.batch.record.journal import Entry
-from raftkit.runs.past.examine_saved import find_unexamined
-from raftkit.runs.past.history import SavedRun
+from raftkit.sessions.batch.failure_search import FailureSearch
+from raftkit.sessions.batch.plan.second_runs import FailureToExplain
+from raftkit.sessions.batch.record.journal import Entry
+from raftkit.sessions.saved.examine_saved import find_unexamined
+from raftkit.sessions.saved.history import SavedRun
 
 
 class SuiteFailureSearch(FailureSearch[RunnerClient, bool]):

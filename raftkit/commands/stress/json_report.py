@@ -5,10 +5,10 @@ from typing import Any
 from raftkit.report.checks.finding_text import defects_json, findings_json
 from raftkit.report.files.json_report import VERSIONS
 from raftkit.report.files.refusal import refusal_json
-from raftkit.runs.batch.tally.counts import RunCount
-from raftkit.runs.batch.tally.progress import RunProgress
-from raftkit.runs.batch.tally.statistics import CONFIDENCE, Interval
-from raftkit.runs.batch.views.summary import group_report
+from raftkit.sessions.batch.tally.counts import RunCount
+from raftkit.sessions.batch.tally.progress import RunProgress
+from raftkit.sessions.batch.tally.statistics import CONFIDENCE, Interval
+from raftkit.sessions.batch.views.summary import group_report
 
 
 def stress_report(progress: RunProgress) -> dict[str, Any]:

@@ -12,17 +12,17 @@ from raftkit.field_rules.sentences import REACHING_TESTS
 from raftkit.model import Result, Verdict
 from raftkit.report.screen.terminal import open_screen
 from raftkit.runner.explaining.examining_limits import can_be_checked
-from raftkit.runs.batch.finding_search import FindingSearch
-from raftkit.runs.batch.plan.second_runs import choose_checked, has_checks
-from raftkit.runs.batch.plan.seeds import Seeds
-from raftkit.runs.batch.plan.spec import BatchSpec
-from raftkit.runs.batch.plan.subjects import name_tests
-from raftkit.runs.batch.record.journal import Entry
-from raftkit.runs.batch.tally.findings import Findings
-from raftkit.runs.batch.workers.pool import LocalPool
-from raftkit.runs.batch.workers.suite_worker import SuiteWorker
-from raftkit.runs.test_session.plan import SessionRun
-from raftkit.runs.test_session.results import SessionResults
+from raftkit.sessions.batch.finding_search import FindingSearch
+from raftkit.sessions.batch.plan.second_runs import choose_checked, has_checks
+from raftkit.sessions.batch.plan.seeds import Seeds
+from raftkit.sessions.batch.plan.spec import BatchSpec
+from raftkit.sessions.batch.plan.subjects import name_tests
+from raftkit.sessions.batch.record.journal import Entry
+from raftkit.sessions.batch.tally.findings import Findings
+from raftkit.sessions.batch.workers.pool import LocalPool
+from raftkit.sessions.batch.workers.suite_worker import SuiteWorker
+from raftkit.sessions.test_session.plan import SessionRun
+from raftkit.sessions.test_session.results import SessionResults
 from raftkit.suite import Test
 from raftkit.support.processes.fork import wait_for_threads
 

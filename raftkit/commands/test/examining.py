@@ -17,9 +17,9 @@ from raftkit.runner.explaining.examining_limits import (
     may_have_line,
 )
 from raftkit.runner.request import RunRequest
-from raftkit.runs.batch.plan.second_runs import EXAMINING, FailureToExplain, choose_explained
-from raftkit.runs.batch.workers.pool import LocalPool
-from raftkit.runs.test_session.results import SessionResults
+from raftkit.sessions.batch.plan.second_runs import EXAMINING, FailureToExplain, choose_explained
+from raftkit.sessions.batch.workers.pool import LocalPool
+from raftkit.sessions.test_session.results import SessionResults
 from raftkit.support.processes.fork import wait_for_threads
 from raftkit.support.text import without_numbers
 

@@ -10,10 +10,10 @@ from raftkit.commands.test.options import Options
 from raftkit.commands.test.reporter import Reporter
 from raftkit.report.ending import RunVerdict
 from raftkit.report.screen.terminal import is_silenced, is_terminal, open_screen, print_error
-from raftkit.runs.after_verdict import CHECKING, SEARCH_FOR_CAUSES, after_verdict
-from raftkit.runs.course_tests import has_course_test
-from raftkit.runs.test_session.records import has_folder
-from raftkit.runs.test_session.results import SessionResults
+from raftkit.sessions.after_verdict import CHECKING, SEARCH_FOR_CAUSES, after_verdict
+from raftkit.sessions.course_tests import has_course_test
+from raftkit.sessions.test_session.records import has_folder
+from raftkit.sessions.test_session.results import SessionResults
 from raftkit.suite import Test
 
 

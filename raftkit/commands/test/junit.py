@@ -10,8 +10,8 @@ from pathlib import Path
 
 from raftkit.commands.test.selection import suite_path, tests_of_findings
 from raftkit.report.files.junit import NOT_RUN, JunitCase, command_junit_xml, finding_case, junit_outcome
-from raftkit.runs.test_session.plan import SessionPlan
-from raftkit.runs.test_session.results import SessionResults
+from raftkit.sessions.test_session.plan import SessionPlan
+from raftkit.sessions.test_session.results import SessionResults
 from raftkit.suite import Test
 
 

@@ -9,8 +9,8 @@ from raftkit.commands.test.options import Options
 from raftkit.commands.test.selection import filter_tests, select_tests, tests_of_findings
 from raftkit.contract import locate
 from raftkit.report.screen.terminal import print_error
-from raftkit.runs.batch.tally.side_failures import ANY_SEED
-from raftkit.runs.open_failures import (
+from raftkit.sessions.batch.tally.side_failures import ANY_SEED
+from raftkit.sessions.open_failures import (
     FailedRuns,
     Outcomes,
     find_repeats,
@@ -21,9 +21,9 @@ from raftkit.runs.open_failures import (
     whole_command,
     with_changes,
 )
-from raftkit.runs.options import run_options
-from raftkit.runs.past.test_names import lasting_name
-from raftkit.runs.test_session.results import SessionResults
+from raftkit.sessions.options import run_options
+from raftkit.sessions.saved.test_names import lasting_name
+from raftkit.sessions.test_session.results import SessionResults
 from raftkit.suite import Test, find_tests, load_suite, suites_dir
 from raftkit.support.paths import impls_dir
 

@@ -6,8 +6,8 @@ from raftkit.commands.test.options import Options
 from raftkit.commands.test.selection import make_plan, select_tests
 from raftkit.model import Result, Verdict
 from raftkit.report.screen.terminal import print_error, say
-from raftkit.runs.past.test_names import test_name
-from raftkit.runs.test_session.plan import SessionRun
+from raftkit.sessions.saved.test_names import test_name
+from raftkit.sessions.test_session.plan import SessionRun
 from raftkit.support.exit_codes import Exit
 from raftkit.support.text import pluralize, sanitize_line
 

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 def next_step(options: Options, implementation: str) -> str:
     """Return the line with that command: storms that were left out, Go's races, or else many seeds."""
-    from raftkit.runs.options import run_options
+    from raftkit.sessions.options import run_options
 
     if line := _service_left_out(options) or _storms_left_out(options, implementation):
         return line
@@ -46,7 +46,7 @@ def _lacks_races(options: Options, implementation: str) -> bool:
 
 def _service_left_out(options: Options) -> str:
     """Return a line that says how to test the user's key/value service, after all tests of its Raft have passed."""
-    from raftkit.runs.options import run_options
+    from raftkit.sessions.options import run_options
 
     if options.names or KV in options.default_names or not options.wants_all_tests:
         return ""
@@ -63,8 +63,8 @@ def _service_left_out(options: Options) -> str:
 def _storms_left_out(options: Options, implementation: str) -> str:
     """Return a line that says how to run them; empty when the run had them, or had no part that they build on."""
     from raftkit.runner.setup.left_out import runnable_tests
-    from raftkit.runs.options import run_options
-    from raftkit.runs.test_session.plan import storm_seeds
+    from raftkit.sessions.options import run_options
+    from raftkit.sessions.test_session.plan import storm_seeds
     from raftkit.suite import find_tests, part_named, suites_dir
 
     parts = {

@@ -9,12 +9,12 @@ from typing import TYPE_CHECKING
 from raftkit.contract import locate
 from raftkit.course.name_filter import NameFilter
 from raftkit.model import Limits, Profile, RunMode
-from raftkit.runs.test_session.settings import Settings
+from raftkit.sessions.test_session.settings import Settings
 from raftkit.suite import PARTS
 from raftkit.support.paths import impls_dir, new_run_folder
 
 if TYPE_CHECKING:
-    from raftkit.runs.open_failures import FailedRuns
+    from raftkit.sessions.open_failures import FailedRuns
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -18,7 +18,7 @@ from raftkit.pytest_plugin.handover import Handover
 from raftkit.runner.child.client import prestarted
 from raftkit.runner.child.main import load_harness
 from raftkit.runner.child.process import can_copy
-from raftkit.runs.test_session.results import SessionResults
+from raftkit.sessions.test_session.results import SessionResults
 
 
 def run_pytest(handover: Handover, reporter: Reporter, *, jobs: int, max_failures: int) -> int:

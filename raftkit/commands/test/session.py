@@ -12,9 +12,9 @@ from raftkit.commands.test.selection import Selection, count_jobs, make_plan, se
 from raftkit.contract import locate
 from raftkit.pytest_plugin.handover import Handover
 from raftkit.report.screen.terminal import print_error
-from raftkit.runs.batch.workers.cores_and_signals import defer_interrupt, interrupt_on_signals
-from raftkit.runs.open_failures import next_after_repeat
-from raftkit.runs.test_session.results import SessionResults
+from raftkit.sessions.batch.workers.cores_and_signals import defer_interrupt, interrupt_on_signals
+from raftkit.sessions.open_failures import next_after_repeat
+from raftkit.sessions.test_session.results import SessionResults
 from raftkit.support.exit_codes import Exit
 from raftkit.support.output_files import OutputFile
 from raftkit.support.output_kinds import JUNIT_REPORT

@@ -16,10 +16,10 @@ from raftkit.commands.test.selection import Selection, select_tests, suite_path
 from raftkit.commands.test.session import run_session
 from raftkit.contract import locate, shown_name, title_of
 from raftkit.runner.setup.subject import scope_for
-from raftkit.runs.batch.saved_files import SavedFiles, WatchedFiles
-from raftkit.runs.batch.watch import Watch
-from raftkit.runs.batch.workers.cores_and_signals import interrupt_on_signals
-from raftkit.runs.open_failures import FailedRuns
+from raftkit.sessions.batch.saved_files import SavedFiles, WatchedFiles
+from raftkit.sessions.batch.watch import Watch
+from raftkit.sessions.batch.workers.cores_and_signals import interrupt_on_signals
+from raftkit.sessions.open_failures import FailedRuns
 from raftkit.suite import load_suite
 from raftkit.support.exit_codes import Exit
 from raftkit.support.output_files import remove_reports

@@ -7,8 +7,8 @@ from raftkit.errors import RaftkitError
 from raftkit.model import Result, Verdict
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.purpose import Continuation
-from raftkit.runs.batch.workers.pool import LocalPool
-from raftkit.runs.past.replay import ReplayPlan
+from raftkit.sessions.batch.workers.pool import LocalPool
+from raftkit.sessions.saved.replay import ReplayPlan
 
 FEWEST_RUNS = 60
 """Hardly any search that finds a moment needs fewer continuations."""

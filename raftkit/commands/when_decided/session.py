@@ -20,10 +20,10 @@ from raftkit.report.failure.decided import DECIDED_FILE, Decided
 from raftkit.report.failure.failure_layout import decided_lines
 from raftkit.report.screen.terminal import Screen, open_screen
 from raftkit.report.timeline import draw_beside
-from raftkit.runs.batch.workers.cores_and_signals import cores
-from raftkit.runs.past.history import SavedRun
-from raftkit.runs.past.replay import ReplayPlan, plan_replay, replay_suite
-from raftkit.runs.past.replay_text import show_replay
+from raftkit.sessions.batch.workers.cores_and_signals import cores
+from raftkit.sessions.saved.history import SavedRun
+from raftkit.sessions.saved.replay import ReplayPlan, plan_replay, replay_suite
+from raftkit.sessions.saved.replay_text import show_replay
 from raftkit.support.exit_codes import Exit
 from raftkit.support.files import AtomicFile
 from raftkit.support.paths import RESULT_FILE

@@ -8,7 +8,7 @@ from threading import Lock
 
 from raftkit.commands.zoo.mutants import Mutant, ZooError
 from raftkit.model import MEMBERS, READS, USUAL_MODE, OracleSet, RunMode
-from raftkit.runs.chaos import ChaosOptions, draw_suite
+from raftkit.sessions.chaos import ChaosOptions, draw_suite
 from raftkit.suite import Test, find_tests, load_suite, suites_dir
 from raftkit.support.files import AtomicFile
 

@@ -9,7 +9,7 @@ import msgspec
 import raftkit
 from raftkit.commands.zoo.mutants import Mutant
 from raftkit.model import SECOND, Verdict
-from raftkit.runs.batch.record.journal import Journal, read_journal
+from raftkit.sessions.batch.record.journal import Journal, read_journal
 from raftkit.suite import suites_dir
 
 RECORD_FILE = "zoo.jsonl"

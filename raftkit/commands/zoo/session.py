@@ -19,9 +19,9 @@ from raftkit.contract import defines_raft, defines_service
 from raftkit.model import Limits
 from raftkit.report.screen.terminal import Screen, open_screen
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runs.batch.record.folder_lock import lock_folder
-from raftkit.runs.batch.workers.cores_and_signals import cores, interrupt_on_signals
-from raftkit.runs.batch.workers.pool import LocalPool
+from raftkit.sessions.batch.record.folder_lock import lock_folder
+from raftkit.sessions.batch.workers.cores_and_signals import cores, interrupt_on_signals
+from raftkit.sessions.batch.workers.pool import LocalPool
 from raftkit.support.exit_codes import Exit
 from raftkit.support.files import AtomicFile
 from raftkit.support.output_files import OutputFile

@@ -1,7 +1,7 @@
 """Which failures can be examined, and how much processor time raftkit spends on that without being asked.
 
 Go's data races, runs that were stopped from outside, and failures that are already fully explained cannot be examined.
-``raftkit/runs/batch/plan/second_runs`` chooses among the others.
+``raftkit/sessions/batch/plan/second_runs`` chooses among the others.
 
 A failure is left out if its instrumented run would take more than 10 s. If that leaves defects without any, the
 quickest gets 30 s; in ``gotest``, a hang or a service gets 60 s. ``raftkit why`` allows 960 s. In ``gotest``, the

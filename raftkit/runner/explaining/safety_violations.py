@@ -6,7 +6,7 @@ there. Nor does a hang, a data race or a lab's own ``panic`` count: none shows a
 mean that raftkit has paused a goroutine for longer than the author expected.
 
 A finding is *confirmed* if this holds both for the run that found it, and for a repeat with the same seed
-(``raftkit/runs/batch/tally/findings.py``).
+(``raftkit/sessions/batch/tally/findings.py``).
 """
 
 import re

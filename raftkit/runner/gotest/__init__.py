@@ -7,5 +7,5 @@ from a second run (``tracing/``).
 
 ``single_run.py`` makes one run, and ``deciding_run.py`` says which runs a seed needs for its verdict.
 ``course/complaints.py`` says what a tester's error message proves. What a run's folder keeps, and its replay, are in
-``raftkit/runs/gotest/``.
+``raftkit/sessions/gotest/``.
 """

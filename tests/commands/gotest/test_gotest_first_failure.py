@@ -9,8 +9,8 @@ from packages import LAB, gotest, make_package, needs_go
 from raftkit_command import run_raftkit
 
 from raftkit.cli.commands import run
-from raftkit.runs.batch.views.live_page import LivePage
-from raftkit.runs.past.lookup import find_failure
+from raftkit.sessions.batch.views.live_page import LivePage
+from raftkit.sessions.saved.lookup import find_failure
 
 pytestmark = [pytest.mark.slow, pytest.mark.same_path, needs_go]
 

@@ -20,12 +20,12 @@ from raftkit.report.reported_result import ReportedResult
 from raftkit.runner.gotest.rule_findings import RuleCheck
 from raftkit.runner.gotest.single_run import GoTestRun
 from raftkit.runner.gotest.verdict import Ending
-from raftkit.runs.batch.plan.spec import load_spec
-from raftkit.runs.batch.tally.progress import RunProgress
-from raftkit.runs.batch.views.live_page import LivePage
-from raftkit.runs.batch.views.reporters import PageReporter
-from raftkit.runs.gotest.further_worker import finding_beside_steps
-from raftkit.runs.past.text import failure_in
+from raftkit.sessions.batch.plan.spec import load_spec
+from raftkit.sessions.batch.tally.progress import RunProgress
+from raftkit.sessions.batch.views.live_page import LivePage
+from raftkit.sessions.batch.views.reporters import PageReporter
+from raftkit.sessions.gotest.further_worker import finding_beside_steps
+from raftkit.sessions.saved.text import failure_in
 
 HUNT = ("TestUnreliableAgree2C", "--seed", "1", "-n", "10")
 FIRST_CHECKED = 4

@@ -11,8 +11,8 @@ from raftkit_command import run_raftkit
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner.child.client import never_cancel
 from raftkit.runner.gotest.build import Package
-from raftkit.runs.batch.plan.further_runs import RefusedVotesRun
-from raftkit.runs.gotest.suite_runs import SuiteRuns
+from raftkit.sessions.batch.plan.further_runs import RefusedVotesRun
+from raftkit.sessions.gotest.suite_runs import SuiteRuns
 
 pytestmark = [needs_go, pytest.mark.slow]
 HUNT = ["gotest", "TestInitialElection2A", "-n", "10", "--seed", "1", "-j", "1", "--calm"]

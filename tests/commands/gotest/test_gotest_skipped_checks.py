@@ -16,7 +16,7 @@ from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.tracing import taps
 from raftkit.runner.gotest.tracing.rule_check import check_rules
 from raftkit.runner.gotest.tracing.tap_reader import NoTrace
-from raftkit.runs.gotest import worker
+from raftkit.sessions.gotest import worker
 from raftkit.support.paths import impls_dir
 
 

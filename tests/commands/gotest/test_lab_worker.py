@@ -4,7 +4,7 @@ import gc
 import weakref
 from types import SimpleNamespace
 
-from raftkit.runs.gotest.lab_worker import TASKS_BETWEEN_COLLECTIONS, LabWorker
+from raftkit.sessions.gotest.lab_worker import TASKS_BETWEEN_COLLECTIONS, LabWorker
 
 
 class Cycle:

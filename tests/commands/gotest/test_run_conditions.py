@@ -4,7 +4,7 @@ import pytest
 
 from raftkit.model import RunMode
 from raftkit.model.harshness import Harshness
-from raftkit.runs.options import mode_options
+from raftkit.sessions.options import mode_options
 
 
 @pytest.mark.parametrize(

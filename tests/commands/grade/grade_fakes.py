@@ -38,7 +38,7 @@ class Killed(BaseException):
 
 
 class FakePool:
-    """Keeps :class:`~raftkit.runs.batch.workers.pool.Pool`.
+    """Keeps :class:`~raftkit.sessions.batch.workers.pool.Pool`.
 
     Args:
         ends: How runs end, by student and seed; those that are not named pass.

@@ -12,8 +12,8 @@ from raftkit.commands.grade.execution.worker import GradingTask, GradingWorker
 from raftkit.errors import ContractError
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runs.batch.dask import ClusterError
-from raftkit.runs.batch.workers.task import TaskFiles
+from raftkit.sessions.batch.dask import ClusterError
+from raftkit.sessions.batch.workers.task import TaskFiles
 from raftkit.worlds.go import _toolchain
 
 

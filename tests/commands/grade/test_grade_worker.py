@@ -10,7 +10,7 @@ from raftkit.commands.grade.execution import worker as workers
 from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask, GradingWorker
 from raftkit.errors import ContractError, Refusal
 from raftkit.model import Failure, Result, RunMode, Verdict
-from raftkit.runs.batch.plan import spec
+from raftkit.sessions.batch.plan import spec
 from raftkit.support.paths import impls_dir
 from raftkit.worlds import go
 

@@ -13,7 +13,7 @@ from raftkit.commands.grade.output.question_lines import brief_lines
 from raftkit.commands.grade.output.summary import class_lines
 from raftkit.commands.grade.results_folder import lock_results
 from raftkit.model import CHECKS, SIMULATOR_VERSION
-from raftkit.runs.batch.record.folder_lock import FolderInUse
+from raftkit.sessions.batch.record.folder_lock import FolderInUse
 
 CLASS = {"alice": "fine", "bob": "wrong", "carl": "refused"}
 ENDS = {("bob", 1): "fails", ("bob", 3): "fails", ("bob", 4): "fails"}

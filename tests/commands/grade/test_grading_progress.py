@@ -7,7 +7,7 @@ from grade_fakes import FakePool, graded, hand_in_texts
 
 from raftkit.cli.commands import run
 from raftkit.commands.grade.execution.progress import progress_of
-from raftkit.runs.batch.views.live_page import LivePage, PageProgress
+from raftkit.sessions.batch.views.live_page import LivePage, PageProgress
 
 
 def test_failures_of_one_cause_name_the_people(tmp_path: Path) -> None:

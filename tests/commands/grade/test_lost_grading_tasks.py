@@ -2,7 +2,7 @@
 
 from grade_fakes import FakePool, graded, hand_in_texts
 
-from raftkit.runs.batch.workers.task import TaskOutcome
+from raftkit.sessions.batch.workers.task import TaskOutcome
 
 
 class LosingPool(FakePool):

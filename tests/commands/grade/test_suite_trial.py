@@ -14,7 +14,7 @@ from raftkit.commands.grade.gradebook import read_gradebook
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.suite_trial import RAFT_DESIGNS, SERVICE_DESIGNS, SuiteTrials, Trial
 from raftkit.contract import locate
-from raftkit.runs.batch.workers.pool import LocalPool
+from raftkit.sessions.batch.workers.pool import LocalPool
 from raftkit.support.paths import impls_dir
 
 SUITE = """part: mine

@@ -18,7 +18,7 @@ from raftkit.report.failure.failure_layout import failure_text
 from raftkit.report.failure.needs import NEEDS_FILE, OPEN_SEARCH_FILE, Needs, SeedComparison, load_needs
 from raftkit.report.failure.short_failure import short_report
 from raftkit.report.reported_result import ReportedResult
-from raftkit.runs.course_tests import has_course_test
+from raftkit.sessions.course_tests import has_course_test
 from raftkit.support.paths import impls_dir
 
 HALF = str(impls_dir() / "mutants/half_is_enough.py")

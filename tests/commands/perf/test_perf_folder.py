@@ -6,7 +6,7 @@ import pytest
 
 from raftkit.commands.perf import session
 from raftkit.commands.perf.batch import PerfBatch
-from raftkit.runs.batch.plan.options import BatchOptions
+from raftkit.sessions.batch.plan.options import BatchOptions
 
 
 class Stopped(Exception):

@@ -13,7 +13,7 @@ from shrink_fakes import SUITES, distinct_tests, failing, isolate_test, shrunk, 
 from raftkit.commands.shrink.passes import CUTS, is_smaller
 from raftkit.commands.shrink.size import NETWORKS, SERVICES, duration_text, faults_of, servers_of, steps_of
 from raftkit.commands.shrink.suite_tree import Quoted, Tree, nodes, suite_text, the_test, tree_of
-from raftkit.runs.chaos import ChaosOptions, draw_suite
+from raftkit.sessions.chaos import ChaosOptions, draw_suite
 from raftkit.suite import load_suite, suites_dir
 from raftkit.suite._model import NetworkKind, ServiceKind
 from raftkit.suite.yaml_document import parse_document, read_bytes

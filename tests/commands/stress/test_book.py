@@ -16,15 +16,15 @@ from raftkit.report.ending import RunVerdict
 from raftkit.report.screen.console import ProgressLine
 from raftkit.report.screen.folding import fit
 from raftkit.runner.explaining.failure_signature import FailureSignature
-from raftkit.runs.batch.plan.seeds import Seeds
-from raftkit.runs.batch.plan.subjects import name_tests
-from raftkit.runs.batch.record.journal import JOURNAL_FILE, Entry, Journal, read_journal
-from raftkit.runs.batch.record.run_folder import repeat_test
-from raftkit.runs.batch.tally.failure_groups import Tally
-from raftkit.runs.batch.tally.progress import RunProgress
-from raftkit.runs.batch.views.live_view import LiveView, PlainView, rows
-from raftkit.runs.batch.views.summary import summary_lines
-from raftkit.runs.past.history import SavedRun
+from raftkit.sessions.batch.plan.seeds import Seeds
+from raftkit.sessions.batch.plan.subjects import name_tests
+from raftkit.sessions.batch.record.journal import JOURNAL_FILE, Entry, Journal, read_journal
+from raftkit.sessions.batch.record.run_folder import repeat_test
+from raftkit.sessions.batch.tally.failure_groups import Tally
+from raftkit.sessions.batch.tally.progress import RunProgress
+from raftkit.sessions.batch.views.live_view import LiveView, PlainView, rows
+from raftkit.sessions.batch.views.summary import summary_lines
+from raftkit.sessions.saved.history import SavedRun
 from raftkit.suite import find_tests, suites_dir
 from raftkit.support.slow_work import EXPLAINING, slow_work
 from raftkit.support.text import format_duration
@@ -73,7 +73,7 @@ def test_what_oracles_could_not_see_is_told_at_the_end(progress):
 )
 def test_the_last_line_has_the_processor_time_of_the_whole_command(progress, monkeypatch, of_each_run, shown):
     """Like the real time beside it, it leaves out the sessions before a resume."""
-    monkeypatch.setattr("raftkit.runs.batch.tally.progress.command_cpu_seconds", lambda: 5.0)
+    monkeypatch.setattr("raftkit.sessions.batch.tally.progress.command_cpu_seconds", lambda: 5.0)
     with closing(Journal(progress.folder / JOURNAL_FILE)) as journal:
         journal.append(structs.replace(entry(100), cpu_seconds=60.0))
     progress.resume()
@@ -83,7 +83,7 @@ def test_the_last_line_has_the_processor_time_of_the_whole_command(progress, mon
 
 
 def test_one_seed_of_gotest_shows_the_processor_time_of_the_whole_command(progress, monkeypatch, capsys):
-    monkeypatch.setattr("raftkit.runs.batch.tally.progress.command_cpu_seconds", lambda: 5.0)
+    monkeypatch.setattr("raftkit.sessions.batch.tally.progress.command_cpu_seconds", lambda: 5.0)
     OneSeedView(progress, ProgressLine(4)).summary(progress, "")
     assert capsys.readouterr().out.endswith(" real, 5.0 s CPU\n")
 
@@ -299,7 +299,7 @@ def test_a_count_that_stands_still_says_that_a_failure_is_explained(progress, mo
     with slow_work(EXPLAINING):
         assert views_say_so() == [True, True]
         put(progress, entry(100))
-        monkeypatch.setattr("raftkit.runs.batch.views.live_view.STANDSTILL_SECONDS", 30)
+        monkeypatch.setattr("raftkit.sessions.batch.views.live_view.STANDSTILL_SECONDS", 30)
         assert views_say_so() == [False, False]
 
 

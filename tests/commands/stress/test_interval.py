@@ -4,8 +4,8 @@ from math import comb
 
 import pytest
 
-from raftkit.runs.batch.tally.counts import RunCount, counts_table
-from raftkit.runs.batch.tally.statistics import at_most, binomial_interval, percent, sentence
+from raftkit.sessions.batch.tally.counts import RunCount, counts_table
+from raftkit.sessions.batch.tally.statistics import at_most, binomial_interval, percent, sentence
 
 
 @pytest.mark.parametrize(

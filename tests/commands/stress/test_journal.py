@@ -4,7 +4,7 @@ import threading
 
 from stress_fakes import entry
 
-from raftkit.runs.batch.record.journal import Entry, Journal, read_journal
+from raftkit.sessions.batch.record.journal import Entry, Journal, read_journal
 
 
 def test_what_is_written_is_read_once_and_at_once(tmp_path):

@@ -16,7 +16,7 @@ import pytest
 from waiting import PATIENCE_SECONDS
 
 from raftkit.cli.commands import run
-from raftkit.runs.batch.views.live_page import LivePage, PageProblem, PageProgress, page
+from raftkit.sessions.batch.views.live_page import LivePage, PageProblem, PageProgress, page
 
 
 def get(address: str) -> tuple[int, str, Any]:
@@ -104,7 +104,7 @@ def test_it_ends_when_it_is_closed_and_tells_the_end_first(monkeypatch: pytest.M
 
 def test_the_page_is_closed_only_after_its_last_answer_is_written(monkeypatch: pytest.MonkeyPatch) -> None:
     """The process exits next, and would cut that answer off."""
-    monkeypatch.setattr("raftkit.runs.batch.views.live_page.LOOKS_SECONDS", PATIENCE_SECONDS)
+    monkeypatch.setattr("raftkit.sessions.batch.views.live_page.LOOKS_SECONDS", PATIENCE_SECONDS)
     shown, order, end_headers = LivePage(), [], BaseHTTPRequestHandler.end_headers
     get(f"{shown.address}state")
 
@@ -131,7 +131,7 @@ def test_each_state_names_the_results_and_only_the_last_is_final(
     states: list[PageProgress] = []
     monkeypatch.setattr(LivePage, "show", lambda _, state: states.append(state))
     # Otherwise a fast machine finishes the run before the first state is due.
-    monkeypatch.setattr("raftkit.runs.batch.loop.SHOW_SECONDS", 0)
+    monkeypatch.setattr("raftkit.sessions.batch.loop.SHOW_SECONDS", 0)
     monkeypatch.chdir(tmp_path)
     run(
         [

@@ -14,14 +14,14 @@ from stress_fakes import asked
 
 from raftkit.model import Result, Verdict
 from raftkit.runner.child.client import RunCancelled
-from raftkit.runs.batch.loop import BatchLoop
-from raftkit.runs.batch.plan.options import StopCondition
-from raftkit.runs.batch.plan.seeds import Seeds
-from raftkit.runs.batch.record.batch_folder import begin
-from raftkit.runs.batch.record.journal import JOURNAL_FILE, Entry, read_journal
-from raftkit.runs.batch.views.live_view import PlainView
-from raftkit.runs.batch.workers.pool import LocalPool
-from raftkit.runs.batch.workers.task import RunTask, TaskFiles, TaskOutcome
+from raftkit.sessions.batch.loop import BatchLoop
+from raftkit.sessions.batch.plan.options import StopCondition
+from raftkit.sessions.batch.plan.seeds import Seeds
+from raftkit.sessions.batch.record.batch_folder import begin
+from raftkit.sessions.batch.record.journal import JOURNAL_FILE, Entry, read_journal
+from raftkit.sessions.batch.views.live_view import PlainView
+from raftkit.sessions.batch.workers.pool import LocalPool
+from raftkit.sessions.batch.workers.task import RunTask, TaskFiles, TaskOutcome
 
 DEADLY = 104
 
@@ -73,7 +73,7 @@ def test_a_closed_output_ends_the_runs_under_way_and_removes_their_folders(tmp_p
     class EndlessWorker(InstantWorker):
         def make(self, task):
             Path(task.folder).mkdir()
-            monkeypatch.setattr("raftkit.runs.batch.loop.is_silenced", lambda stream: True)
+            monkeypatch.setattr("raftkit.sessions.batch.loop.is_silenced", lambda stream: True)
             while not self.should_stop():
                 time.sleep(0.01)
             raise RunCancelled

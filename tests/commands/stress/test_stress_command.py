@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from stress_fakes import FAIL
 
-from raftkit.runs.batch.record.journal import Entry, read_journal
+from raftkit.sessions.batch.record.journal import Entry, read_journal
 
 pytestmark = pytest.mark.slow
 

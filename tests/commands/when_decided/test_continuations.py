@@ -14,7 +14,7 @@ from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.purpose import Continuation, ForVariation
 from raftkit.runner.repeating.recipe import SavedFailure
-from raftkit.runs.past.replay import ReplayPlan
+from raftkit.sessions.saved.replay import ReplayPlan
 from raftkit.simulator import Pauses, changeable_chance, random_stream
 from raftkit.trace import Logged, read_trace
 

@@ -34,7 +34,7 @@ NOTICE_SECONDS = 0.6
 class Injector:
     def arm(self, folder, fault, point, nth):
         """Choose the fault of the command that runs in this process."""
-        from raftkit.runs.batch.tally.progress import RunProgress
+        from raftkit.sessions.batch.tally.progress import RunProgress
 
         self.folder, self.fault, self.point, self.nth = Path(folder), fault, point, int(nth)
         self.command = os.getpid()
@@ -107,7 +107,7 @@ class Injector:
         for point, names in AFTER_VERDICT.items():
             for name in names:
                 self.wrap(name, point)
-        self.wrap("raftkit.runs.batch.record.journal:Journal.append", "write a line of the journal")
+        self.wrap("raftkit.sessions.batch.record.journal:Journal.append", "write a line of the journal")
         self.wrap("raftkit.runner.child.client:RunnerClient.run", "start a test")
 
 

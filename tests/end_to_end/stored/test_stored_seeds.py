@@ -11,8 +11,8 @@ from stored_labs import RELEASES, files_in, folder_of
 
 from raftkit.cli.commands import run
 from raftkit.model import SIMULATOR_VERSION
-from raftkit.runs.batch.watch import Watch
-from raftkit.runs.open_failures import open_entries
+from raftkit.sessions.batch.watch import Watch
+from raftkit.sessions.open_failures import open_entries
 from raftkit.support.exit_codes import Exit
 
 CALM = "last/TestCalm-13"

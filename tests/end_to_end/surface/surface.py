@@ -13,7 +13,7 @@ from raftkit.cli import app
 from raftkit.commands.zoo.columns import COLUMNS
 from raftkit.contract import PAPER_FIELDS, PAPER_METHODS, TOPICS
 from raftkit.pytest_plugin.options import add_options
-from raftkit.runs.chaos import NEMESES, SERVICES, WORKLOADS
+from raftkit.sessions.chaos import NEMESES, SERVICES, WORKLOADS
 from raftkit.suite.expressions import FUNCTIONS, NAMES
 from raftkit.support.exit_codes import Exit
 

@@ -27,10 +27,10 @@ from raftkit.report.ending import CommandEnding
 from raftkit.report.files.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner.repeating.recipe import Recipe
-from raftkit.runs.batch.plan.seeds import Seeds
-from raftkit.runs.batch.plan.spec import BatchSpec
-from raftkit.runs.batch.record.journal import JOURNAL_FILE, Entry, Journal
-from raftkit.runs.batch.tally.progress import RunProgress
+from raftkit.sessions.batch.plan.seeds import Seeds
+from raftkit.sessions.batch.plan.spec import BatchSpec
+from raftkit.sessions.batch.record.journal import JOURNAL_FILE, Entry, Journal
+from raftkit.sessions.batch.tally.progress import RunProgress
 from raftkit.trace import Event
 
 Tree = dict[str, "Tree"]

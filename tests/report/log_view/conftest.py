@@ -23,7 +23,7 @@ Raftkit = Callable[..., Said]
 @pytest.fixture
 def raftkit(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> Raftkit:
     """Run a command; standard input is nothing."""
-    monkeypatch.setattr("raftkit.runs.past.log_source._is_piped", lambda: False)
+    monkeypatch.setattr("raftkit.sessions.saved.log_source._is_piped", lambda: False)
 
     def run(*arguments: str) -> Said:
         code = commands.run(list(arguments))

@@ -14,8 +14,8 @@ from logs_data import DATA, began, write_trace
 
 from raftkit.report.log_view import Page, events_to_lines, least_width
 from raftkit.report.log_view.cells import width, wrap
-from raftkit.runs.past import log_source
-from raftkit.runs.past.log_source import follow
+from raftkit.sessions.saved import log_source
+from raftkit.sessions.saved.log_source import follow
 from raftkit.trace import (
     Applied,
     Connected,

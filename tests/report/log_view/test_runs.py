@@ -13,9 +13,9 @@ from logs_data import DATA
 
 from raftkit.errors import RaftkitError
 from raftkit.model import SIMULATOR_VERSION, Code, Explanation, Failure, UnrelatedStep
-from raftkit.runs.past.history import past_runs
-from raftkit.runs.past.lookup import find_run, find_trace
-from raftkit.runs.past.text import failure_in_short, run_text
+from raftkit.sessions.saved.history import past_runs
+from raftkit.sessions.saved.lookup import find_run, find_trace
+from raftkit.sessions.saved.text import failure_in_short, run_text
 
 OLD, NEW, PASSED = "20260301T101500Z-7-1", "20260302T101500Z-8-2", "20260302T101501Z-9-3"
 
@@ -363,7 +363,7 @@ def test_a_failures_folder_has_the_command_as_a_program() -> None:
 
     from raftkit.model import Result, Verdict
     from raftkit.report.reported_result import ReportedResult
-    from raftkit.runs.past.failure_folder import _write_script
+    from raftkit.sessions.saved.failure_folder import _write_script
 
     script = Path(f".raftkit/runs/{OLD}/TestB2A-7/repeat.sh")
     result = Result(id="TestB2A", part="2A", title="b", verdict=Verdict.FAILED, seed=7, reason="two\nlines")

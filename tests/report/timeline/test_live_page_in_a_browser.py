@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.runs.batch.views.live_page import LivePage, PageProblem, PageProgress, PageRow, PageTest
+from raftkit.sessions.batch.views.live_page import LivePage, PageProblem, PageProgress, PageRow, PageTest
 
 pytestmark = pytest.mark.slow
 
@@ -139,7 +139,7 @@ def test_a_cause_arrives_later_and_the_timeline_can_be_reached_after_the_end(bro
 @pytest.fixture
 def sleeping_tab(browser, monkeypatch, served):
     """A tab that has seen 8 of 30 runs, and asks again only when the test moves its clock."""
-    monkeypatch.setattr("raftkit.runs.batch.views.live_page.LOOKS_SECONDS", 0)  # closing waits for no tab
+    monkeypatch.setattr("raftkit.sessions.batch.views.live_page.LOOKS_SECONDS", 0)  # closing waits for no tab
     served.show(EIGHT_RUNS)
     page = browser.new_page()
     page.clock.install(time=0)

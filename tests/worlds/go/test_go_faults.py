@@ -17,7 +17,7 @@ from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.setup.left_out import refuse_faults
-from raftkit.runs.chaos import ChaosOptions, draw_suite
+from raftkit.sessions.chaos import ChaosOptions, draw_suite
 from raftkit.suite import load_suite
 
 pytestmark = [pytest.mark.slow, needs_go]

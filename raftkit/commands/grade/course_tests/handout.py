@@ -24,7 +24,7 @@ from raftkit.errors import ContractError
 from raftkit.runner.gotest.build import total_limit_ns
 from raftkit.runner.gotest.select import part_of
 from raftkit.runner.repeating.tested_source import text_digest
-from raftkit.runs.batch.plan.spec import PlannedTest
+from raftkit.sessions.batch.plan.spec import PlannedTest
 from raftkit.worlds.go import go_line, go_reader, godebug_lines, modules_at_hand
 
 DEPTH = 3

@@ -22,7 +22,7 @@ from raftkit.runner.gotest.notes import SHARED_FILE
 from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.select import part_of
 from raftkit.runner.gotest.tracing.taps import read_taps
-from raftkit.runs.batch.workers.task import RunTask
+from raftkit.sessions.batch.workers.task import RunTask
 from raftkit.support.processes.scratch_folder import ScratchFolder
 from raftkit.worlds.go import NOT_OPTIMIZED, Replacements, Survey, put_taps
 

@@ -14,8 +14,8 @@ from raftkit.model import Clock, Failure, Limits, Result, RunMode, Verdict
 from raftkit.runner.gotest.build import BuiltProgram, Package, build_tests, daemons_of
 from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.tracing.tracer import Tracer
-from raftkit.runs.batch.workers.task import BatchTask, RunTask
-from raftkit.runs.gotest.worker import GoTestWorker
+from raftkit.sessions.batch.workers.task import BatchTask, RunTask
+from raftkit.sessions.gotest.worker import GoTestWorker
 from raftkit.support.processes.scratch_folder import ScratchFolder
 
 NEEDS_TRUST = "the servers must run as real processes, which the sandbox forbids: grade with --trust-go"

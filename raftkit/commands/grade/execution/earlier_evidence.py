@@ -8,7 +8,7 @@ from raftkit.commands.grade.execution.journal import GradingJournal, key_of
 from raftkit.commands.grade.rubric import Rubric
 from raftkit.commands.grade.submissions.submission import Submission, UnpackedSubmission
 from raftkit.model import Verdict
-from raftkit.runs.batch.record.run_folder import remove_run_folder
+from raftkit.sessions.batch.record.run_folder import remove_run_folder
 from raftkit.support.files import AtomicFile
 from raftkit.support.output_files import free_path
 from raftkit.support.submission_folder import SUBMISSION

@@ -27,7 +27,7 @@ from raftkit.runner.gotest.tracing.tracer import saved_outline
 from raftkit.runner.repeating.recipe import Recipe, load_failure, recipe
 from raftkit.runner.repeating.tested_source import implementation
 from raftkit.runner.setup.subject import scope_for
-from raftkit.runs.batch.record.run_folder import (
+from raftkit.sessions.batch.record.run_folder import (
     case_folder,
     remove_run_folder,
     repeat_gotest,

@@ -21,10 +21,10 @@ from raftkit.runner.explaining.examining_limits import (
 )
 from raftkit.runner.gotest.traceable import can_be_traced
 from raftkit.runner.repeating.recipe import load_failure
-from raftkit.runs.batch.plan.second_runs import FailureToExplain, choose_explained
-from raftkit.runs.batch.record.run_folder import remove_run_folder
-from raftkit.runs.gotest.explaining import failure_to_explain
-from raftkit.runs.past.failure_folder import replace_failure
+from raftkit.sessions.batch.plan.second_runs import FailureToExplain, choose_explained
+from raftkit.sessions.batch.record.run_folder import remove_run_folder
+from raftkit.sessions.gotest.explaining import failure_to_explain
+from raftkit.sessions.saved.failure_folder import replace_failure
 from raftkit.support.paths import TRACE_FILE, states_file
 from raftkit.trace.without_prints import are_same_run
 

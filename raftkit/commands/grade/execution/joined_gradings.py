@@ -10,7 +10,7 @@ from raftkit.commands.grade.execution.earlier_evidence import digest_in
 from raftkit.commands.grade.execution.evidence import MESSAGE_CHECK_FILE, TRACES, evidence_folder
 from raftkit.commands.grade.execution.fingerprint import ResumeFingerprint, read_fingerprint
 from raftkit.commands.grade.execution.journal import read_journal
-from raftkit.runs.batch.record.journal import JOURNAL_FILE
+from raftkit.sessions.batch.record.journal import JOURNAL_FILE
 from raftkit.support.files import AtomicFile
 from raftkit.support.submission_folder import EVIDENCE
 

@@ -24,8 +24,8 @@ from raftkit.model import (
     Verdict,
 )
 from raftkit.runner.explaining.failure_signature import FailureSignature, failure_signature
-from raftkit.runs.batch.plan.spec import PlannedTest
-from raftkit.runs.batch.record.journal import JOURNAL_FILE, Journal
+from raftkit.sessions.batch.plan.spec import PlannedTest
+from raftkit.sessions.batch.record.journal import JOURNAL_FILE, Journal
 from raftkit.stored.grading import upgrade_journal_entry
 
 _Key = tuple[str, str, str, int, Placement | None]

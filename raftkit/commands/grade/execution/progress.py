@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from raftkit.commands.grade.gradebook import Gradebook, RunGrade
-from raftkit.runs.batch.views.live_page import PageProblem, PageProgress
+from raftkit.sessions.batch.views.live_page import PageProblem, PageProgress
 from raftkit.support.text import pluralize
 
 MOST_NAMED = 4

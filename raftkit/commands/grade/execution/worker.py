@@ -30,10 +30,10 @@ from raftkit.runner.child.client import RunnerClient, never_cancel
 from raftkit.runner.judging.machine_check import as_error
 from raftkit.runner.purpose import ForClaim, ForVerdict
 from raftkit.runner.request import RunRequest
-from raftkit.runs.batch.dask import ClusterError
-from raftkit.runs.batch.plan.spec import PlannedTest
-from raftkit.runs.batch.record.run_folder import remove_run_folder
-from raftkit.runs.batch.workers.task import RunTask, TaskOutcome
+from raftkit.sessions.batch.dask import ClusterError
+from raftkit.sessions.batch.plan.spec import PlannedTest
+from raftkit.sessions.batch.record.run_folder import remove_run_folder
+from raftkit.sessions.batch.workers.task import RunTask, TaskOutcome
 from raftkit.support.machine_faults import fault_of
 from raftkit.support.paths import TRACE_FILE
 from raftkit.worlds.go import find_toolchain
@@ -96,7 +96,7 @@ _PRINT_ISOLATION = (
 
 
 class GradingWorker:
-    """The :class:`~raftkit.runs.batch.workers.task.TaskWorker` of a grading.
+    """The :class:`~raftkit.sessions.batch.workers.task.TaskWorker` of a grading.
 
     Args:
         should_stop: Asked ten times a second.

@@ -2,7 +2,7 @@
 
 from raftkit.contract import has_own_service, locate
 from raftkit.errors import ContractError
-from raftkit.runs.batch.plan.spec import PlannedTest
+from raftkit.sessions.batch.plan.spec import PlannedTest
 
 
 def spec_for(implementation: str, test: PlannedTest) -> str:

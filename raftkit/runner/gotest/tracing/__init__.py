@@ -6,7 +6,7 @@ and links in them, and ``events.py`` turns them into a trace. ``judging.py`` giv
 
 Checks and explanations of Raft share one build with taps: an environment variable says whether a run records only
 messages, also fields, or also statements. Reading these is work in Python, so with several jobs it runs in forks of
-the command (``raftkit/runs/batch/workers/worker_processes.py``).
+the command (``raftkit/sessions/batch/workers/worker_processes.py``).
 
 Where the trace is *blind*, correct servers can seem to break a rule, as after a killed Raft has won an election
 (``killed_rafts.py``). The oracles of messages, the rules on fields and the explainer all stop at that line.

@@ -1,0 +1,196 @@
+"""The plan of a session: all of its runs, in the order in which their results are judged and shown.
+
+A run is known by its *position*, which is its index in ``SessionPlan.runs``. The controller and all workers have the
+same plan, so a position means the same run in every process.
+"""
+
+from collections import Counter
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from typing import Self
+
+from raftkit.model import STORM, Result, Verdict, comes_last, is_storm
+from raftkit.sessions.batch.plan.seeds import with_pinned
+from raftkit.sessions.saved.test_names import folder_names, run_names
+from raftkit.suite import Test, load_suite
+from raftkit.support.option_values import SEED_BOUND, seeds_phrase
+
+STORM_SEEDS = 4
+"""The least number of seeds for a storm that runs after the lab's tests."""
+RAFT_STORM_SEEDS = 2
+"""The least number for the part ``storm``. It is lower because the aimed storms find more bugs in the same time."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SessionRun:
+    """One test with one seed. It has plain values only, because it is sent to other processes.
+
+    Attributes:
+        suite: The absolute path of the test's file.
+        suite_digest: The SHA-256 of that file when the test was read.
+        test: The test's id, such as "TestFigure82C".
+        name: The run's name in pytest and in JUnit: the test's id, or "TestFigure82C[7]" if there are several seeds
+            or the seed is pinned.
+        is_pinned: Whether the run is made because the test's field ``seeds`` has its seed.
+        clerks: The number of clients of a key/value service; 0 for a test of Raft alone.
+        cost: The CPU time relative to an ordinary test.
+        waits: Whether the run starts only after all runs that do not wait have passed.
+    """
+
+    suite: str
+    suite_digest: str = ""
+    test: str
+    seed: int
+    name: str
+    is_pinned: bool = False
+    part: str
+    title: str
+    servers: int
+    line: int
+    clerks: int
+    cost: float
+    waits: bool
+
+    @classmethod
+    def of(
+        cls,
+        test: Test,
+        *,
+        suite: str,
+        seed: int,
+        has_seed_in_name: bool,
+        storms_last: bool,
+        is_pinned: bool = False,
+    ) -> Self:
+        """Return the run of a test. With ``storms_last``, storms and named scenarios wait for the other tests."""
+        return cls(
+            suite=suite,
+            suite_digest=test.suite_digest,
+            test=test.id,
+            seed=seed,
+            name=f"{test.id}[{seed}]" if has_seed_in_name else test.id,
+            is_pinned=is_pinned,
+            part=test.part,
+            title=test.title,
+            servers=test.servers,
+            line=test.line,
+            clerks=test.clerks,
+            cost=test.cost,
+            waits=storms_last and comes_last(test.part, test.id),
+        )
+
+    def empty_result(self, verdict: Verdict, reason: str) -> Result:
+        """Return a result for this run, for the cases in which no runner child has given one."""
+        return Result(
+            id=self.test,
+            part=self.part,
+            title=self.title,
+            servers=self.servers,
+            seed=self.seed,
+            verdict=verdict,
+            reason=reason,
+        )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SessionPlan:
+    """The runs of a session, and the names that depend on all of them together.
+
+    Attributes:
+        seeds: The seeds that the reports name. Storms may have more, and tests may have pinned seeds.
+        folders: For each run, the name of its folder within the session's, such as "TestFigure82C-7". They all differ.
+        test_names: The arguments of ``raftkit test`` that select all of these tests, such as ["2A", "TestCount2B"].
+    """
+
+    seeds: list[int]
+    runs: list[SessionRun] = field(default_factory=list)
+    folders: list[str] = field(default_factory=list)
+    test_names: list[str] = field(default_factory=list)
+
+    @classmethod
+    def of(cls, runs: Sequence[SessionRun], seeds: list[int]) -> Self:
+        """Return the plan that has these runs, in this order."""
+        tests = [(run.suite, run.test) for run in runs]
+        test_folders = folder_names(tests)
+        suites = {run.suite for run in runs}
+        suite_sizes = {suite: len(load_suite(suite).tests) for suite in suites}
+        return cls(
+            seeds=seeds,
+            runs=list(runs),
+            folders=[f"{test_folders[run.suite, run.test]}-{run.seed}" for run in runs],
+            test_names=run_names(tests, suite_sizes),
+        )
+
+    @property
+    def pinned_seeds(self) -> list[int]:
+        """The seeds that run only because tests have pinned them."""
+        pinned = {run.seed for run in self.runs if run.is_pinned}
+        return sorted(pinned.difference(self.seeds))
+
+    @property
+    def seeds_phrase(self) -> str:
+        """The seeds for the first and the last line, such as "seed 7 and 2 pinned"."""
+        return with_pinned(seeds_phrase(self.seeds), len(self.pinned_seeds))
+
+    def runs_by_part(self) -> Counter[str]:
+        """Count the runs of each part."""
+        return Counter(run.part for run in self.runs)
+
+
+def runs_of_test(
+    test: Test,
+    *,
+    suite: str,
+    seeds: Sequence[int],
+    pinned: Sequence[int],
+    has_seed_in_name: bool,
+    storms_last: bool,
+) -> list[SessionRun]:
+    """Return a test's runs with its ``pinned`` seeds and with the session's. A seed that is in both runs once.
+
+    A pinned run always has its seed in its name. So it has the same name in every session, and pytest can select it.
+    """
+    runs = []
+    for seed in dict.fromkeys([*pinned, *seeds]):
+        is_pinned = seed in pinned
+        run = SessionRun.of(
+            test,
+            suite=suite,
+            seed=seed,
+            has_seed_in_name=has_seed_in_name or is_pinned,
+            storms_last=storms_last,
+            is_pinned=is_pinned,
+        )
+        runs.append(run)
+    return runs
+
+
+def seeds_of_test(test: Test, session_seeds: list[int], *, storms_last: bool) -> list[int]:
+    """Return the seeds of a test: those of the session, or more for a storm that runs after the lab's tests."""
+    if storms_last and is_storm(test.part, test.id):
+        return storm_seeds(session_seeds, test.part)
+    return session_seeds
+
+
+def storm_seeds(session_seeds: list[int], part: str = "") -> list[int]:
+    """Return enough seeds for a storm, beginning with the session's first."""
+    count = RAFT_STORM_SEEDS if part == STORM else STORM_SEEDS
+    if len(session_seeds) >= count:
+        return session_seeds
+    return [(session_seeds[0] + step) % SEED_BOUND for step in range(count)]
+
+
+def result_order_key(session_seeds: list[int]) -> Callable[[SessionRun], tuple[int, int]]:
+    """Return the key for a stable sort of runs that are given test by test.
+
+    All tests run with the first seed, then all with the second, as if the lab's tester were started once for each.
+    Pinned seeds come before these. The runs that wait come last, and stay test by test.
+    """
+    seed_indexes = {seed: index for index, seed in enumerate(session_seeds)}
+
+    def key(run: SessionRun) -> tuple[int, int]:
+        if run.waits:
+            return len(session_seeds), 0
+        return seed_indexes.get(run.seed, -1), run.seed
+
+    return key
