@@ -114,7 +114,7 @@ schema: $(VENV)/.with-dev
 	$(BIN)/python -m raftkit.commands.grade.rubric._editor_schema
 	$(BIN)/python -m raftkit.cli.commands_page
 	$(BIN)/python -m raftkit.trace._events_table
-	$(BIN)/python -m raftkit.field_rules._sentences_table
+	$(BIN)/python -m raftkit.invariants._sentences_table
 
 clean:
 	rm -rf $(VENV) .raftkit .pytest_cache .mypy_cache .ruff_cache build dist

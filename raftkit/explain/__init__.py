@@ -10,8 +10,8 @@ their results is the cause and which a hint, and keeps them from changing the fa
 - ``instrumented/`` finds the wrong step and its line in a run that has recorded the servers' statements and fields.
 - ``wording/`` puts a single event into words, here and in all views of a trace.
 
-Programs and long runs cannot be recorded, and few field rules hold while members change. A new cause for a Raft with
-fixed members is a field rule. Add one to ``from_trace/`` only if the fields do not show the bug.
+Programs and long runs cannot be recorded, and few invariants hold while members change. A new cause for a Raft with
+fixed members is an invariant. Add one to ``from_trace/`` only if the fields do not show the bug.
 
 One bug has one name in ``from_trace/`` and ``instrumented/``. If a kind of failure is exactly that bug, use its name:
 ``voted_twice`` for ``VotedTwice``. To rename a cause, add its old name to ``RENAMED_CAUSES`` in

@@ -20,7 +20,7 @@ from raftkit.explain.from_trace import (
     timers,
     votes,
 )
-from raftkit.field_rules.harm import SAFETY, Harm
+from raftkit.invariants.harm import SAFETY, Harm
 from raftkit.model import Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of

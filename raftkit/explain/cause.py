@@ -25,7 +25,7 @@ from raftkit.trace.causality import server_of
 from raftkit.trace.run_history import RunHistory
 
 if TYPE_CHECKING:
-    from raftkit.field_rules.recording.life import Place
+    from raftkit.invariants.recording.incarnation import Place
 
 MANY = 3
 """This many equal events are not a coincidence."""

@@ -12,7 +12,7 @@ from raftkit.model.repair import Repair
 from raftkit.trace.run_history import RunHistory
 
 if TYPE_CHECKING:
-    from raftkit.field_rules.recording.history import History
+    from raftkit.invariants.recording.history import History
     from raftkit.trace.copies import Copies
 
 

@@ -22,8 +22,8 @@ from raftkit.trace.run_history import RunHistory
 
 if TYPE_CHECKING:
     from raftkit.explain.instrumented.states import ServerState
-    from raftkit.field_rules.recording.history import History
-    from raftkit.field_rules.recording.records import Recording
+    from raftkit.invariants.recording.history import History
+    from raftkit.invariants.recording.records import Recording
     from raftkit.trace.copies import Copies
 
 
@@ -61,8 +61,8 @@ def explain(
         recorded = None
         if recording is not None:
             from raftkit.explain.instrumented.server_states import states_of
-            from raftkit.field_rules.recording.asides import without_asides
-            from raftkit.field_rules.recording.history import History
+            from raftkit.invariants.recording.asides import without_asides
+            from raftkit.invariants.recording.history import History
 
             recorded = History(without_asides(recording), history)
             states = states_of(recorded)

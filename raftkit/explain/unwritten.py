@@ -2,7 +2,7 @@
 
 Each requirement is a fact of the trace, so it holds for any Raft. An instrumented run then looks at the source
 (``instrumented/unwritten.py``). If a statement exists that would meet it, the function is written and wrong, and the
-field rules explain it.
+invariants explain it.
 """
 
 from collections.abc import Callable, Iterator

@@ -4,9 +4,9 @@ from dataclasses import replace
 
 from raftkit.explain.cause import Cause
 from raftkit.explain.instrumented.conclusion import cause_of_step
-from raftkit.field_rules.check import find_reported_step
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.wrong_step import WrongStep
+from raftkit.invariants.check import find_reported_step
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.wrong_step import WrongStep
 from raftkit.model import WRONG_STEP, Failure
 from raftkit.model.evidence import Evidence
 

@@ -151,7 +151,7 @@ class Explanation:
         call: Above Raft, the call that failed.
         waits: The threads that were stuck at the end. Above Raft, those that bear on that call, its handler first.
         also_seen: A sentence for each other kind of wrong step in the run. They are not known to lead to this failure.
-        hints: Those of these sentences that are only suspicions of a rule on fields. Only the full report has them.
+        hints: Those of these sentences that are only suspicions of an invariant. Only the full report has them.
         findings: The other mistakes of the run, each with its line. No chain leads to them from the failure.
         unrelated: The first of the findings. Only the JSON reports have it, for programs that read just one.
         clock_factor: The ``--clock-factor`` with which the test gets further; 0 unless the timers are too slow.

@@ -16,7 +16,7 @@ NO_STATEMENT = "no source is shown: raftkit could not trace the failure to one s
 """The ``watch_note`` if there is no more specific reason."""
 MACHINE_FAULT = "MachineFault"
 WRONG_STEP = "WrongStep"
-"""The kind of failure for a step that a rule on fields forbids. Its ``variant`` is the kind of that step."""
+"""The kind of failure for a step that an invariant forbids. Its ``variant`` is the kind of that step."""
 TOTAL_LIMIT = "TotalLimit"
 """The kind of failure for tests that together took more virtual time than ``--total-limit`` allows."""
 

@@ -183,7 +183,7 @@ KINDS = {
     "SavedStateTooLarge": FailureKind(rules.SNAPSHOT, _T.BY_STEP | _T.BUDGET | _T.DATED),
     "SavedStateGrows": FailureKind(rules.SNAPSHOT, _T.OWN_STEP | _T.SNAPSHOTS | _T.DATED | _T.BUDGET),
     "EntriesKept": FailureKind(rules.FREED_ENTRIES, _T.SNAPSHOTS | _T.DATED | _T.BUDGET),
-    # A rule on fields; its cause names the rule
+    # An invariant; its cause names the rule
     "WrongStep": FailureKind(rules.FIGURES, _T.SAFETY | _T.NAMES_STEP),
     # Changes of members
     "ChangeWhileOpen": FailureKind(rules.ONE_CHANGE, _WRONG_CHANGE),

@@ -94,7 +94,7 @@ class RepeatingPurpose(_Tagged, frozen=True, kw_only=True):
 
 
 class ForCheck(RepeatingPurpose, frozen=True, kw_only=True):
-    """The run repeats a pass and records the servers' fields, for the rules on fields."""
+    """The run repeats a pass and records the servers' fields, for the invariants."""
 
 
 class ForExplanation(RepeatingPurpose, frozen=True, kw_only=True):

@@ -36,7 +36,7 @@ COMMANDS = (
 ROOMS_UPWARDS = (
     *("model", "errors", "support", "course", "stored"),
     *("contract", "simulator", "trace", "trace/meanings", "oracles", "linearizability"),
-    *("field_rules", "explain", "report"),
+    *("invariants", "explain", "report"),
     *("worlds", "cluster", "suite", "runner", "runner/gotest"),
     *(
         "sessions",
@@ -54,7 +54,7 @@ BLIND = {
     "oracles": {"contract", "simulator"},  # they read events and nothing else
     "linearizability": {"contract", "simulator", "trace/meanings", "oracles"},
     "sessions/chaos": {"cluster", "suite", "runner", "runner/gotest"},  # it writes text
-    "field_rules": {"contract", "simulator", "oracles", "linearizability"},
+    "invariants": {"contract", "simulator", "oracles", "linearizability"},
     "explain": {"contract", "simulator"},
     "report": {"contract", "simulator"},
     **{f"commands/{command}": {"pytest_plugin"} for command in COMMANDS if command != "test"},
@@ -204,9 +204,9 @@ def test_worlds_know_of_explanations_only_the_types_of_a_recording() -> None:
     modules = {
         name.rpartition(".")[0]
         for name in names
-        if name.startswith(("raftkit.explain", "raftkit.field_rules"))
+        if name.startswith(("raftkit.explain", "raftkit.invariants"))
     }
-    assert modules == {"raftkit.field_rules.recording.records"}
+    assert modules == {"raftkit.invariants.recording.records"}
 
 
 def test_an_oracle_is_in_the_file_of_its_name() -> None:

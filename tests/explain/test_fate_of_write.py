@@ -7,7 +7,7 @@ from stories import Story
 from raftkit.cluster.clients import history_failure
 from raftkit.explain.instrumented.service import with_service_fields
 from raftkit.explain.value_text import difference
-from raftkit.field_rules.recording.records import Changed, PathRead, Recording, Took, Turn
+from raftkit.invariants.recording.records import Changed, PathRead, Recording, Took, Turn
 from raftkit.linearizability import Action, Kind, Operation, Outcome, Register, check, excerpt
 from raftkit.model import Basis, Blame, Failure, Layer
 from raftkit.model.evidence import Evidence

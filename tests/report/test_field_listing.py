@@ -11,7 +11,7 @@ from raftkit.explain.instrumented import recorded_changes
 from raftkit.explain.instrumented.field_changes import MOST_FIELD_NAMES, FieldChanges
 from raftkit.explain.instrumented.recorded_changes import changes_of
 from raftkit.explain.instrumented.states import ServerState, read_changes, read_states, write_states
-from raftkit.field_rules.recording.records import (
+from raftkit.invariants.recording.records import (
     Changed,
     EntriesChanged,
     Record,

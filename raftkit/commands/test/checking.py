@@ -8,7 +8,7 @@ from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 
-from raftkit.field_rules.sentences import REACHING_TESTS
+from raftkit.invariants.sentences import REACHING_TESTS
 from raftkit.model import Result, Verdict
 from raftkit.report.screen.terminal import open_screen
 from raftkit.runner.explaining.examining_limits import can_be_checked

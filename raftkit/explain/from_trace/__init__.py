@@ -6,5 +6,5 @@ confirms. So a finder need not check itself that something did *not* happen: it 
 
 In each file, the functions that decide come first. Those below the line "wording" only put a decision into words.
 A cause that is exactly the bug of a kind of failure has that kind's name, such as ``voted_twice`` for ``VotedTwice``,
-and a field rule for the same bug has the same name.
+and an invariant for the same bug has the same name.
 """

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from raftkit.explain.cause import Cause, FailureContext, Suspect, at, who, with_suspects
 from raftkit.explain.from_trace._calls import reaches
 from raftkit.explain.from_trace.commits import commit_beyond_request
-from raftkit.field_rules.texts import skipped_no_op_text
+from raftkit.invariants.texts import skipped_no_op_text
 from raftkit.model import MS, remedies
 from raftkit.model.paper_rules import SNAPSHOT
 from raftkit.support.text import short_repr

@@ -19,7 +19,7 @@ from raftkit.explain.from_trace.candidacies import (
 from raftkit.explain.from_trace.terms import old_term_accepted
 from raftkit.explain.from_trace.timers import timer_restarted_by_old_leader
 from raftkit.explain.from_trace.votes import claims_to_lead
-from raftkit.field_rules.texts import log_text
+from raftkit.invariants.texts import log_text
 from raftkit.model import MS, SECOND, seconds
 from raftkit.model.paper_rules import ELECTION, STEP_DOWN, UP_TO_DATE
 from raftkit.support.text import listed

@@ -10,7 +10,7 @@ from itertools import pairwise
 
 from raftkit.explain.cause import Cause, FailureContext, Suspect, at, with_suspects
 from raftkit.explain.from_trace._calls import reaches
-from raftkit.field_rules.witnesses.contradictions import DENY_AN_ENTRY, Contradiction, find_contradiction
+from raftkit.invariants.witnesses.contradictions import DENY_AN_ENTRY, Contradiction, find_contradiction
 from raftkit.model import MS
 from raftkit.trace import (
     Event,

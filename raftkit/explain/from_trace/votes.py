@@ -14,7 +14,7 @@ from raftkit.explain.cause import (
     who,
     with_suspects,
 )
-from raftkit.field_rules.texts import field_text
+from raftkit.invariants.texts import field_text
 from raftkit.model import CopyReply, Failure
 from raftkit.model.paper_rules import TERMS
 from raftkit.trace import Event, Persisted, StateRead

@@ -4,7 +4,7 @@ It finds the first step that the paper forbids, and the line that took it. It ne
 
 1. The recorder is rewritten Python, or a rewritten copy of the Go package. If the trace differs from the first, the
    record is dropped.
-2. The rules of ``raftkit.field_rules`` yield the forbidden steps, and those of ``delays/`` the steps that only delay.
+2. The rules of ``raftkit.invariants`` yield the forbidden steps, and those of ``delays/`` the steps that only delay.
    Such a step is blamed only for a standstill, and only if the delays add up: sound designs refuse and wait, too.
 3. ``conclusion.py`` chooses the cause, and ``lines/`` follows its value or decision back to a statement.
 

@@ -13,12 +13,12 @@ from raftkit.explain.instrumented.lines import Origin
 from raftkit.explain.instrumented.missing_await import find_await_behind, missing_awaits
 from raftkit.explain.instrumented.proof import StepProof
 from raftkit.explain.instrumented.rule_order import RULES
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.check import CHECKED_RULES
-from raftkit.field_rules.recording.doubts import Doubt
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.wrong_step import WrongStep
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.check import CHECKED_RULES
+from raftkit.invariants.recording.field_validation import Doubt
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.wrong_step import WrongStep
 from raftkit.model import Failure
 
 MOST_STEPS = 2000

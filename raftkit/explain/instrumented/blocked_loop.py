@@ -7,11 +7,11 @@ from collections import Counter
 from dataclasses import replace
 from typing import NamedTuple
 
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import Place
-from raftkit.field_rules.recording.records import Blocked, BlockingKind
-from raftkit.field_rules.wrong_step import STALL_NS, Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import Place
+from raftkit.invariants.recording.records import Blocked, BlockingKind
+from raftkit.invariants.wrong_step import STALL_NS, Flaw, Omitted, Taken, WrongStep
 from raftkit.model import Failure, seconds
 from raftkit.model.failure_kinds import is_overdue
 from raftkit.trace import FaultBegan

@@ -12,12 +12,12 @@ from itertools import islice
 from raftkit.course.syntax_tree import Form
 from raftkit.explain.instrumented.lines.omitted import REACTION_NS
 from raftkit.explain.instrumented.lines.targets import targets_of
-from raftkit.field_rules.recording.execution import LONGEST, Execution
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import END, Place
-from raftkit.field_rules.recording.program import Program
-from raftkit.field_rules.recording.records import SiteKind
-from raftkit.field_rules.wrong_step import Flaw, Omitted, WrongStep
+from raftkit.invariants.recording.execution import LONGEST, Execution
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import END, Place
+from raftkit.invariants.recording.program import Program
+from raftkit.invariants.recording.records import SiteKind
+from raftkit.invariants.wrong_step import Flaw, Omitted, WrongStep
 
 MISSPELLED = 0.85
 """How similar two names are if one is a typing error for the other, as ``advance_commit`` for ``_advance_commit``."""

@@ -30,12 +30,12 @@ from raftkit.explain.instrumented.step_story import marks_of_call, story_of_step
 from raftkit.explain.instrumented.stubs import find_stub, next_to_do, to_do_in
 from raftkit.explain.instrumented.unwritten import unwritten_function
 from raftkit.explain.unwritten import NO_INSTALL, unmet_requirements
-from raftkit.field_rules.breaches import Breach, Inputs
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import TraceMark, Write
-from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.rules.applying import refused_snapshot
-from raftkit.field_rules.wrong_step import Omitted, Taken, WrongStep
+from raftkit.invariants.breaches import Breach, Inputs
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import TraceMark, Write
+from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.rules.applying import refused_snapshot
+from raftkit.invariants.wrong_step import Omitted, Taken, WrongStep
 from raftkit.model import WRONG_STEP, BugPattern, CodeBasis, Failure, UnrelatedStep
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of

@@ -2,10 +2,10 @@
 
 from dataclasses import replace
 
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.life import TraceMark
-from raftkit.field_rules.rules.requests import TERM
-from raftkit.field_rules.wrong_step import Taken, WrongStep
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.incarnation import TraceMark
+from raftkit.invariants.rules.requests import TERM
+from raftkit.invariants.wrong_step import Taken, WrongStep
 from raftkit.model import BugPattern, remedies
 
 

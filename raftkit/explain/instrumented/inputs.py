@@ -10,18 +10,18 @@ from dataclasses import replace
 from raftkit.course.syntax_tree import Form
 from raftkit.explain.instrumented.delays.commits import acknowledgements
 from raftkit.explain.instrumented.lines import Origin, origin_of
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.execution import Execution
-from raftkit.field_rules.recording.history import History, Reply
-from raftkit.field_rules.recording.life import Place, TraceMark, Write, Writes
-from raftkit.field_rules.recording.log import Log
-from raftkit.field_rules.recording.program import mentions
-from raftkit.field_rules.recording.variables import LEADER, Field, State
-from raftkit.field_rules.rules.commits import too_few_copies
-from raftkit.field_rules.rules.elections import COUNT_OF_VOTES
-from raftkit.field_rules.rules.matches import match_too_high
-from raftkit.field_rules.rules.terms import wrong_reply_term
-from raftkit.field_rules.wrong_step import ONCE_NS, Flaw, Omitted, Taken, WrongStep, servers_text
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.execution import Execution
+from raftkit.invariants.recording.history import History, Reply
+from raftkit.invariants.recording.incarnation import Place, TraceMark, Write, Writes
+from raftkit.invariants.recording.log import Log
+from raftkit.invariants.recording.program import mentions
+from raftkit.invariants.recording.variables import LEADER, Field, State
+from raftkit.invariants.rules.commits import too_few_copies
+from raftkit.invariants.rules.elections import COUNT_OF_VOTES
+from raftkit.invariants.rules.matches import match_too_high
+from raftkit.invariants.rules.terms import wrong_reply_term
+from raftkit.invariants.wrong_step import ONCE_NS, Flaw, Omitted, Taken, WrongStep, servers_text
 from raftkit.trace import Applied
 from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import MessageKind

@@ -8,11 +8,11 @@ from dataclasses import replace
 
 from raftkit.course.syntax_tree import Form
 from raftkit.explain.instrumented.lines.targets import targets_of
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.program import Program
-from raftkit.field_rules.recording.records import DroppedCoroutine, Site
-from raftkit.field_rules.wrong_step import ONCE_NS, Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.program import Program
+from raftkit.invariants.recording.records import DroppedCoroutine, Site
+from raftkit.invariants.wrong_step import ONCE_NS, Flaw, Omitted, Taken, WrongStep
 
 
 def missing_awaits(history: History) -> Iterator[WrongStep]:

@@ -11,13 +11,13 @@ from typing import NamedTuple
 from raftkit.explain.from_trace.applying import FOREIGN_SNAPSHOT
 from raftkit.explain.instrumented.lines.log_start import find_half_move
 from raftkit.explain.unwritten import NO_ENTRIES
-from raftkit.field_rules.recording.execution import Execution
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import END, Life, Place
-from raftkit.field_rules.recording.variables import CANDIDATE, LEADER, Field, State
-from raftkit.field_rules.rules.requests import ENTRIES, PREV_TERM
-from raftkit.field_rules.witnesses.contradictions import find_contradiction
-from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken
+from raftkit.invariants.recording.execution import Execution
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import END, Life, Place
+from raftkit.invariants.recording.variables import CANDIDATE, LEADER, Field, State
+from raftkit.invariants.rules.requests import ENTRIES, PREV_TERM
+from raftkit.invariants.witnesses.contradictions import find_contradiction
+from raftkit.invariants.wrong_step import Flaw, Omitted, Taken
 from raftkit.model import Explanation, Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of

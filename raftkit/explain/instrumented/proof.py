@@ -7,12 +7,12 @@ alone prove it only where the run bears their reading out: a misread field can l
 from dataclasses import replace
 
 from raftkit.explain.cause import Grounds
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.doubts import find_doubts
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.witnesses import Witnesses, is_suspicion
-from raftkit.field_rules.witnesses.by_harm import harm_done, may_have_harmed
-from raftkit.field_rules.wrong_step import WrongStep
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.field_validation import find_doubts
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.witnesses import Witnesses, is_suspicion
+from raftkit.invariants.witnesses.by_harm import harm_done, may_have_harmed
+from raftkit.invariants.wrong_step import WrongStep
 from raftkit.model import Failure
 from raftkit.trace.copies import Copies
 

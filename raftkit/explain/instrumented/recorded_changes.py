@@ -11,14 +11,14 @@ from raftkit.explain.instrumented.field_changes import (
     FieldChanges,
     FieldHistory,
 )
-from raftkit.field_rules.recording.field_values import (
+from raftkit.invariants.recording.field_values import (
     LONGEST_TEXT,
     FieldWrite,
     field_text,
     field_writes,
     line_of_write,
 )
-from raftkit.field_rules.recording.records import Recording, Site, Turn
+from raftkit.invariants.recording.records import Recording, Site, Turn
 from raftkit.support.text import shorten
 from raftkit.trace import Event, ServerCrashed
 

@@ -12,13 +12,13 @@ from raftkit.explain.instrumented.delays import (
     threads,
     timers,
 )
-from raftkit.field_rules.rules import FIELD_RULES
+from raftkit.invariants.rules import INVARIANTS
 
 RULES = (
     threads.held_locks,
     threads.swallowed_errors,
     refused_votes.refused_votes,
-    *FIELD_RULES,
+    *INVARIANTS,
     roles.win_ignored,
     timers.silent_senders,
     timers.early_election,

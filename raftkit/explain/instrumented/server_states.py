@@ -3,8 +3,8 @@
 from msgspec import structs
 
 from raftkit.explain.instrumented.states import ServerState, cut_off
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.variables import LEADER, OTHER_ROLE, State
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.variables import LEADER, OTHER_ROLE, State
 
 
 def states_of(history: History) -> list[ServerState]:

@@ -7,13 +7,13 @@ one of these leads to the next. So all get one remedy, and are one defect.
 from dataclasses import replace
 
 from raftkit.explain.instrumented.lines.flow import Flow
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.execution import Execution
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import Life, Place, TraceMark, Write
-from raftkit.field_rules.recording.records import Waiting
-from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.execution import Execution
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import Life, Place, TraceMark, Write
+from raftkit.invariants.recording.records import Waiting
+from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.wrong_step import Flaw, Omitted, Taken, WrongStep
 from raftkit.model import BugPattern, remedies
 from raftkit.trace import SnapshotApplied
 

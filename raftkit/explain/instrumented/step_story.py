@@ -3,9 +3,9 @@
 from heapq import merge
 
 from raftkit.explain.moments._servers import steps_of
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import Place, TraceMark, Write
-from raftkit.field_rules.wrong_step import Omitted, Taken
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import Place, TraceMark, Write
+from raftkit.invariants.wrong_step import Omitted, Taken
 from raftkit.model import MS, ExplanationStep, Failure
 
 USUAL_WAY_NS = 5 * MS

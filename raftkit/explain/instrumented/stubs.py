@@ -12,9 +12,9 @@ from raftkit.explain.instrumented.lines import Origin
 from raftkit.explain.instrumented.lines.function_text import indentation_of
 from raftkit.explain.instrumented.unwritten import unwritten_code
 from raftkit.explain.unwritten import SAVING_FUNCTIONS
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.program import Program, mentions
-from raftkit.field_rules.recording.records import Site
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.program import Program, mentions
+from raftkit.invariants.recording.records import Site
 from raftkit.model import Code, CodeBasis
 from raftkit.support.paths import impls_dir
 from raftkit.trace import TestBegan

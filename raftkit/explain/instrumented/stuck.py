@@ -9,12 +9,12 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from raftkit.explain.waits import Blocking, FileLine, Source, Thread, WaitGraph
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.execution import Execution
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import Life, Place
-from raftkit.field_rules.recording.program import mentions
-from raftkit.field_rules.recording.records import NO_SITE, HeldLock, Waiting
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.execution import Execution
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import Life, Place
+from raftkit.invariants.recording.program import mentions
+from raftkit.invariants.recording.records import NO_SITE, HeldLock, Waiting
 from raftkit.model import SECOND, Code, CodeBasis, Failure, ThreadPlace
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.trace import Held, RpcDelivered, RpcSent

@@ -8,10 +8,10 @@ from raftkit.explain.instrumented.lines import origin_of
 from raftkit.explain.instrumented.lines.constructor import with_end_of_constructor
 from raftkit.explain.instrumented.lines.loose_ends import LooseEnds
 from raftkit.explain.unwritten import NO_APPLY, NO_ENTRIES, RESTORE, Requirement
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.program import Program, mentions
-from raftkit.field_rules.recording.records import Assignment, Changed, EntriesChanged, Ran, Site, SiteKind
-from raftkit.field_rules.wrong_step import Flaw, Taken
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.program import Program, mentions
+from raftkit.invariants.recording.records import Assignment, Changed, EntriesChanged, Ran, Site, SiteKind
+from raftkit.invariants.wrong_step import Flaw, Taken
 from raftkit.model import Code, CodeBasis
 
 MOST_LINES = 4

@@ -9,7 +9,7 @@ from pathlib import PurePath
 from typing import NamedTuple
 
 from raftkit.course.syntax_tree import Form, SyntaxNode
-from raftkit.field_rules.recording.outline import Outline
+from raftkit.invariants.recording.outline import Outline
 
 MOST_COPIES = 4
 """On the way from a variable to its field. The way through a helper with a variable of its own has three."""

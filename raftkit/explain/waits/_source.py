@@ -8,8 +8,8 @@ from typing import NamedTuple
 from raftkit.course.syntax_tree import FileOutline, Form, SyntaxNode
 from raftkit.explain.waits._aliases import Aliases
 from raftkit.explain.waits._statements import WOKEN_BY, Blocking, SyncOperation, operations_in
-from raftkit.field_rules.recording.outline import Outline, effective_call, passed
-from raftkit.field_rules.recording.program import LONGEST_LINE
+from raftkit.invariants.recording.outline import Outline, effective_call, passed
+from raftkit.invariants.recording.program import LONGEST_LINE
 
 MOST_CALLS = 100
 """Of one function. A helper that sends on a channel has a dozen."""

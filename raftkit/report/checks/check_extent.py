@@ -15,15 +15,15 @@ class CheckExtent:
     """The field ``checked`` of the JSON reports.
 
     Attributes:
-        runs: Those in which a rule on fields or the oracles have judged something.
+        runs: Those in which an invariant or the oracles have judged something.
         with_slow_places: Those of them that had slow places.
         in_part: Those of them in which something had to be left out.
-        with_fields: Those of them that a rule on fields has judged.
+        with_fields: Those of them that an invariant has judged.
         only_messages: Those of them that only the oracles have judged.
         only_tester: Further runs with slow places that only the lab's tester has judged.
         with_held_calls: Further runs in which calls were held, and which only the lab's tester has judged.
         with_slow_messages: The same for slower messages.
-        rules: How many rules on fields there are.
+        rules: How many invariants there are.
         fewest_rules: How many of them have judged each of the runs ``with_fields`` at least.
         most_rules: How many at most.
         reason: Why something was left out; mostly empty.

@@ -21,7 +21,7 @@ from raftkit.trace import Event, read_trace
 
 if TYPE_CHECKING:
     from raftkit.explain.failed_run import Variations
-    from raftkit.field_rules.recording.records import Recording
+    from raftkit.invariants.recording.records import Recording
     from raftkit.trace.copies import Copies
 
 _fork_of = once_for_each_lab(fork_of)

@@ -32,7 +32,7 @@ class RuleChecker:
     built_for: RunMode
 
     def check(self, tapped: GoTestRun, run_program: RunProgram, *, seeks_stall: bool = False) -> RuleCheck:
-        """Give a run to the oracles, and to the rules on fields if it has recorded those.
+        """Give a run to the oracles, and to the invariants if it has recorded those.
 
         Args:
             run_program: Starts a copy of a server from its disk, if a suspicion needs that witness.

@@ -1,4 +1,4 @@
-"""What the oracles and the rules on fields say about one run of a lab's own test."""
+"""What the oracles and the invariants say about one run of a lab's own test."""
 
 from dataclasses import dataclass, replace
 from typing import Self
@@ -12,7 +12,7 @@ class RuleCheck:
 
     Attributes:
         wrong_steps: One of each kind that the fields show, the confirmed ones first. They have no line yet.
-        rules: How many rules on fields have judged it.
+        rules: How many invariants have judged it.
         events: How many events were read.
         has_messages: Whether the oracles could read its messages.
         blind_spot: Why not all rules were checked; mostly empty.

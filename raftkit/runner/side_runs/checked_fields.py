@@ -1,10 +1,10 @@
-"""Repeats a run that has passed with a recording of the servers' fields, and gives that to the rules on fields."""
+"""Repeats a run that has passed with a recording of the servers' fields, and gives that to the invariants."""
 
 import time
 from dataclasses import replace
 
 from raftkit.explain.wrong_steps import failure_of_step
-from raftkit.field_rules.check import check_fields
+from raftkit.invariants.check import check_fields
 from raftkit.model import Result, Verdict
 from raftkit.runner.child.messages import FieldsChecked
 from raftkit.runner.instruments import progress

@@ -4,7 +4,7 @@ import time
 from dataclasses import replace
 
 from raftkit.contract import locate
-from raftkit.field_rules.recording.records import Recording
+from raftkit.invariants.recording.records import Recording
 from raftkit.model import Result
 from raftkit.runner.conditions import PauseChoice
 from raftkit.runner.deciding_run import run_and_explain
@@ -39,7 +39,7 @@ def record(
 def record_passed(
     request: RunRequest, passed: Result, purpose: ForRecording, *others: Instrument
 ) -> tuple[Recording, list[Event]]:
-    """Repeat a run that has passed, and return the recording and the events, which the rules on fields read.
+    """Repeat a run that has passed, and return the recording and the events, which the invariants read.
 
     A long run is given up after the request's ``most_events``, or else after ``MOST_FIELD_EVENTS``.
 

@@ -11,7 +11,7 @@ from msgspec import structs
 from raftkit.contract import Location
 from raftkit.course.syntax_tree import DEEPEST_TREE, FileOutline, decode_outline
 from raftkit.errors import RaftkitError
-from raftkit.field_rules.recording.records import (
+from raftkit.invariants.recording.records import (
     NO_SITE,
     Blocked,
     Cancelled,

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from raftkit.field_rules.recording.records import Changed, EntriesChanged, Recording, Site, Turn
+from raftkit.invariants.recording.records import Changed, EntriesChanged, Recording, Site, Turn
 from raftkit.model import Code, CodeBasis, Failure, FieldFact, SourceLine
 
 SMALL_HELPER = 10

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from watching import REFERENCE, edited, watch
 
-from raftkit.field_rules.breaches import Breach
+from raftkit.invariants.breaches import Breach
 
 
 @dataclass(frozen=True)
@@ -220,7 +220,7 @@ def test_every_breach_has_a_bug() -> None:
         Breach.NEVER_AWAITED,
         Breach.EVENT_LOOP_BLOCKED,
     }  # their bugs are in test_asyncio_mistakes.py
-    of_passing_runs = {Breach.TAIL_KEPT}  # its bug is in tests/field_rules
+    of_passing_runs = {Breach.TAIL_KEPT}  # its bug is in tests/invariants
     assert set(BUGS) == set(Breach) - of_asyncio - of_passing_runs, (
         "For each new Breach, add an edit of the reference that makes this mistake to BUGS in this file."
     )

@@ -7,8 +7,8 @@ import pytest
 from watching import edited, go_lab, hint_of, marked, watch
 
 from raftkit.explain.instrumented.delays.timers import silent_senders
-from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.rules.elections import unelected_leaders
+from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.rules.elections import unelected_leaders
 from raftkit.model import CodeBasis, OracleSet
 from raftkit.report.failure.failure_layout import failure_text
 from raftkit.report.failure.short_failure import Detail, short_report

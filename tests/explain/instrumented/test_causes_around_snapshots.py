@@ -5,9 +5,9 @@ from pathlib import Path
 import pytest
 from watching import edited, watch
 
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.rules.logs import wrong_entries
-from raftkit.field_rules.rules.snapshots import wrong_compactions
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.rules.logs import wrong_entries
+from raftkit.invariants.rules.snapshots import wrong_compactions
 from raftkit.model import CodeBasis, remedies
 
 pytestmark = pytest.mark.slow

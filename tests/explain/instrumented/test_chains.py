@@ -7,7 +7,7 @@ import pytest
 from watching import edited, hint_of, watch
 
 from raftkit.explain.by_kind import WRONG_VALUE
-from raftkit.field_rules.rules.applying import wrong_applies
+from raftkit.invariants.rules.applying import wrong_applies
 from raftkit.model import Explanation, Failure, OracleSet
 from raftkit.report.timeline._page import _other_mistakes
 

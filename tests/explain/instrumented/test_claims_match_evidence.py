@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 from watching import accusations, edited, go_lab, hint_of, marked, watch
 
-from raftkit.field_rules.recording.history import VOTE
-from raftkit.field_rules.recording.log import Entries, Log
-from raftkit.field_rules.recording.numbering import LogPositions
-from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.rules.saving import _log_difference
+from raftkit.invariants.recording.history import VOTE
+from raftkit.invariants.recording.log import Entries, Log
+from raftkit.invariants.recording.numbering import LogPositions
+from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.rules.saving import _log_difference
 from raftkit.model import SECOND, CodeBasis, Failure, remedies
 from raftkit.model import paper_rules as paper
 from raftkit.report.failure.failure_layout import failure_text

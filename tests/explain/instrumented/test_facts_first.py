@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 from watching import edited, go_lab, hint_of, watch
 
-from raftkit.field_rules.recording.asides import without_asides
-from raftkit.field_rules.recording.program import Program
+from raftkit.invariants.recording.asides import without_asides
+from raftkit.invariants.recording.program import Program
 from raftkit.model import OracleSet
 from raftkit.report.defects import find_defects
 from raftkit.report.failure.short_failure import Detail, short_report

@@ -9,7 +9,7 @@ import pytest
 from watching import edited, go_lab, watch
 
 from raftkit.explain.instrumented.facts import field_facts
-from raftkit.field_rules.recording.field_values import field_text, field_writes
+from raftkit.invariants.recording.field_values import field_text, field_writes
 from raftkit.model import Failure, FieldFact
 
 pytestmark = pytest.mark.slow

@@ -10,7 +10,7 @@ import pytest
 from msgspec import structs
 from watching import WatchedRun, edited, watch
 
-from raftkit.field_rules.recording.records import (
+from raftkit.invariants.recording.records import (
     NO_SITE,
     Cancelled,
     Caught,

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from watching import edited, go_lab, marked, watch
 
-from raftkit.field_rules.rules.requests import wrong_request
+from raftkit.invariants.rules.requests import wrong_request
 from raftkit.model import BugPattern, Failure, Result, Verdict, remedies
 from raftkit.report.defects import find_defects, findings_in
 from raftkit.report.reported_result import ReportedResult

@@ -3,7 +3,7 @@
 import pytest
 from watching import REFERENCE, edited, hinted_line, marked, watch
 
-from raftkit.field_rules.rules.tester import indexes_in_snapshots
+from raftkit.invariants.rules.tester import indexes_in_snapshots
 from raftkit.model import CodeBasis
 
 pytestmark = pytest.mark.slow

@@ -3,7 +3,7 @@
 import pytest
 from watching import REFERENCE, accusations, edited, go_lab, hint_of, hinted_line, marked, watch
 
-from raftkit.field_rules.rules import applying
+from raftkit.invariants.rules import applying
 from raftkit.model import CodeBasis
 from raftkit.report.failure.source_listing import listing
 from raftkit.support.paths import impls_dir

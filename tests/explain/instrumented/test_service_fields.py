@@ -9,7 +9,7 @@ from raftkit.explain.instrumented.field_changes import MOST_CHANGES, MOST_SERVIC
 from raftkit.explain.instrumented.field_paths import paths_meant, steps_of
 from raftkit.explain.instrumented.service._jobs import ServiceRun
 from raftkit.explain.instrumented.service._stored import service_changes
-from raftkit.field_rules.recording.records import Changed, PathRead, Recording, Took, Turn
+from raftkit.invariants.recording.records import Changed, PathRead, Recording, Took, Turn
 from raftkit.report.failure.service_field_listing import service_field_lines
 from raftkit.trace import ServerCreated
 from raftkit.trace.run_history import RunHistory

@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 from watching import REFERENCE, accusations, watch
 
-from raftkit.field_rules.check import check_fields
-from raftkit.field_rules.recording.doubts import find_doubts
-from raftkit.field_rules.recording.variables import Field
+from raftkit.invariants.check import check_fields
+from raftkit.invariants.recording.field_validation import find_doubts
+from raftkit.invariants.recording.variables import Field
 from raftkit.model import Verdict
 from raftkit.support.paths import impls_dir
 

@@ -8,10 +8,10 @@ from watching import accusations, edited, watch
 from raftkit.explain.instrumented import proof
 from raftkit.explain.instrumented.chain import _damage
 from raftkit.explain.instrumented.chain._values import Part
-from raftkit.field_rules.recording.doubts import Doubt
-from raftkit.field_rules.recording.life import END
-from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.rules.requests import wrong_request
+from raftkit.invariants.recording.field_validation import Doubt
+from raftkit.invariants.recording.incarnation import END
+from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.rules.requests import wrong_request
 from raftkit.model import OracleSet, remedies
 
 pytestmark = pytest.mark.slow

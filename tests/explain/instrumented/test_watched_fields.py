@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 from watching import accusations, edited, watch
 
-from raftkit.field_rules.recording.history import APPEND, VOTE, History
-from raftkit.field_rules.recording.variables import CANDIDATE, FOLLOWER, LEADER, Field
+from raftkit.invariants.recording.history import APPEND, VOTE, History
+from raftkit.invariants.recording.variables import CANDIDATE, FOLLOWER, LEADER, Field
 from raftkit.model import Verdict
 from raftkit.trace import ServerCreated, SnapshotTaken, Started, StateRead
 

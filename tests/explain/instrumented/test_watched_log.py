@@ -3,8 +3,8 @@
 from itertools import groupby
 from random import Random
 
-from raftkit.field_rules.recording.log import Entries, Log, Runs
-from raftkit.field_rules.recording.records import EntriesChanged
+from raftkit.invariants.recording.log import Entries, Log, Runs
+from raftkit.invariants.recording.records import EntriesChanged
 
 SEEDS = range(300)
 

@@ -15,11 +15,11 @@ from raftkit.explain.cause import Cause
 from raftkit.explain.failure import explain
 from raftkit.explain.instrumented.conclusion import causes_in_recording
 from raftkit.explain.instrumented.rule_order import RULES
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.asides import without_asides
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.records import Recording
-from raftkit.field_rules.wrong_step import STALL_NS
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.asides import without_asides
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.records import Recording
+from raftkit.invariants.wrong_step import STALL_NS
 from raftkit.model import Failure, Limits, Result, RunMode
 from raftkit.report.failure.short_failure import short_report
 from raftkit.report.reported_result import ReportedResult

@@ -6,8 +6,8 @@ import pytest
 from packages import needs_go
 
 from raftkit.contract import locate
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.records import Ran
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.records import Ran
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain

@@ -10,7 +10,7 @@ from msgspec import structs
 
 from raftkit.contract import Location
 from raftkit.course.syntax_tree import DEEPEST_TREE, Form, SyntaxNode
-from raftkit.field_rules.recording.records import (
+from raftkit.invariants.recording.records import (
     NO_SITE,
     Assignment,
     Caught,

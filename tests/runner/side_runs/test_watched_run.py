@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from raftkit import trace
-from raftkit.field_rules.recording.records import Emitted, Received, Turn
+from raftkit.invariants.recording.records import Emitted, Received, Turn
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain

@@ -6,7 +6,7 @@ from itertools import permutations
 import msgspec
 import pytest
 
-from raftkit.field_rules.check import CHECKED_RULES
+from raftkit.invariants.check import CHECKED_RULES
 from raftkit.model import WRONG_STEP, Failure, Limits, RunMode, Verdict
 from raftkit.report.checks.check_extent import CheckExtent
 from raftkit.runner.child.messages import FieldsChecked

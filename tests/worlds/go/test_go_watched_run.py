@@ -10,7 +10,7 @@ from variants import HANDLER, LIMITS, NEWER_LAB, REPLICATION, ROOT, VARIANTS, co
 
 from raftkit.contract import locate
 from raftkit.errors import ContractError
-from raftkit.field_rules.recording.records import (
+from raftkit.invariants.recording.records import (
     NO_SITE,
     Assignment,
     Caught,

@@ -8,7 +8,7 @@ from typing import Any, TypeVar
 
 import pytest
 
-from raftkit.field_rules.recording.records import (
+from raftkit.invariants.recording.records import (
     NO_SITE,
     Caught,
     Changed,

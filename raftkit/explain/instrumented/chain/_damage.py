@@ -18,14 +18,14 @@ from raftkit.explain.instrumented.chain._values import (
     only,
 )
 from raftkit.explain.last_wait import LastWait
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.harm import Harm
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import END, Life, Place, TraceMark, Write
-from raftkit.field_rules.recording.log import Log
-from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.rules.requests import COMMIT
-from raftkit.field_rules.wrong_step import WrongStep
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.harm import Harm
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import END, Life, Place, TraceMark, Write
+from raftkit.invariants.recording.log import Log
+from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.rules.requests import COMMIT
+from raftkit.invariants.wrong_step import WrongStep
 from raftkit.model import paper_rules as paper
 from raftkit.trace import RpcDelivered, RpcReplied
 from raftkit.trace.calls import PaperCall

@@ -14,12 +14,12 @@ from raftkit.explain.instrumented.chain._values import (
     message,
     only,
 )
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.harm import Harm
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import END, Place, TraceMark, Write
-from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.wrong_step import WrongStep
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.harm import Harm
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import END, Place, TraceMark, Write
+from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.wrong_step import WrongStep
 from raftkit.model import Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of

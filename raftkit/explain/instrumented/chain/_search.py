@@ -15,12 +15,12 @@ from raftkit.explain.instrumented.chain._reads import (
 from raftkit.explain.instrumented.chain._values import Damage, StateUse, any_call_at, call_at
 from raftkit.explain.instrumented.chain._waits import Standstill
 from raftkit.explain.instrumented.lines import Origin
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.harm import Harm
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import Place, TraceMark, Write
-from raftkit.field_rules.recording.program import mentions
-from raftkit.field_rules.wrong_step import Flaw, WrongStep
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.harm import Harm
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import Place, TraceMark, Write
+from raftkit.invariants.recording.program import mentions
+from raftkit.invariants.wrong_step import Flaw, WrongStep
 from raftkit.model import Failure
 from raftkit.model.failure_kinds import Trait, has_trait
 

@@ -5,8 +5,8 @@ from collections.abc import Callable
 from enum import Enum, auto
 from typing import NamedTuple
 
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import END, Place, TraceMark
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import END, Place, TraceMark
 from raftkit.trace.calls import Call, PaperCall
 
 ALL = range(-END, END)

@@ -8,10 +8,10 @@ from raftkit.explain.instrumented.chain._reads import OF_ENTRIES
 from raftkit.explain.instrumented.chain._values import Part, StateUse, Value, call_at, only
 from raftkit.explain.instrumented.facts import connected_lives
 from raftkit.explain.last_wait import LastWait, is_timeout
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import END
-from raftkit.field_rules.wrong_step import STALL_NS, WrongStep
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import END
+from raftkit.invariants.wrong_step import STALL_NS, WrongStep
 from raftkit.model import SECOND, Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of

@@ -3,13 +3,13 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import END, Write
-from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.rule import RunSort, rule
-from raftkit.field_rules.rules.applying import given_to_service
-from raftkit.field_rules.wrong_step import STALL_NS, Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import END, Write
+from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.rule import RunSort, rule
+from raftkit.invariants.rules.applying import given_to_service
+from raftkit.invariants.wrong_step import STALL_NS, Flaw, Omitted, Taken, WrongStep
 from raftkit.trace import Applied
 
 

@@ -3,12 +3,12 @@
 from collections import defaultdict
 from collections.abc import Iterator
 
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.history import APPEND, SNAPSHOT, History
-from raftkit.field_rules.recording.life import Life, Place, TraceMark
-from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.rule import rule
-from raftkit.field_rules.wrong_step import STALL_NS, Omitted, WrongStep, overdue_ns, servers_text
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.history import APPEND, SNAPSHOT, History
+from raftkit.invariants.recording.incarnation import Life, Place, TraceMark
+from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.rule import rule
+from raftkit.invariants.wrong_step import STALL_NS, Omitted, WrongStep, overdue_ns, servers_text
 from raftkit.trace.calls import PaperCall
 
 

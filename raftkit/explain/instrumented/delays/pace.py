@@ -5,12 +5,12 @@ from itertools import takewhile
 from statistics import median_low
 from typing import NamedTuple
 
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import END, Life, Write
-from raftkit.field_rules.recording.variables import LEADER, Field
-from raftkit.field_rules.rule import rule
-from raftkit.field_rules.wrong_step import Flaw, Taken, WrongStep
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import END, Life, Write
+from raftkit.invariants.recording.variables import LEADER, Field
+from raftkit.invariants.rule import rule
+from raftkit.invariants.wrong_step import Flaw, Taken, WrongStep
 from raftkit.model import SECOND, seconds
 
 MANY = 12

@@ -2,13 +2,13 @@
 
 from collections.abc import Iterator
 
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.history import History, Reply
-from raftkit.field_rules.recording.life import TraceMark
-from raftkit.field_rules.recording.variables import FOLLOWER, LEADER, NOBODY, Field
-from raftkit.field_rules.rule import rule
-from raftkit.field_rules.rules.votes import GRANTED, logs_text, up_to_date_outcomes, vote_replies
-from raftkit.field_rules.wrong_step import ONCE_NS, Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.history import History, Reply
+from raftkit.invariants.recording.incarnation import TraceMark
+from raftkit.invariants.recording.variables import FOLLOWER, LEADER, NOBODY, Field
+from raftkit.invariants.rule import rule
+from raftkit.invariants.rules.votes import GRANTED, logs_text, up_to_date_outcomes, vote_replies
+from raftkit.invariants.wrong_step import ONCE_NS, Flaw, Omitted, Taken, WrongStep
 from raftkit.model import SECOND
 from raftkit.trace import RpcDelivered
 from raftkit.trace.messages import names_a_vote

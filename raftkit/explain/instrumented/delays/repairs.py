@@ -5,14 +5,14 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from raftkit.explain.instrumented.delays.commits import acknowledgements
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.history import APPEND, SNAPSHOT, History
-from raftkit.field_rules.recording.life import Life, TraceMark
-from raftkit.field_rules.recording.log import Log
-from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.rule import rule
-from raftkit.field_rules.rules.requests import PREV_INDEX
-from raftkit.field_rules.wrong_step import STALL_NS, Omitted, Taken, WrongStep, overdue_ns
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.history import APPEND, SNAPSHOT, History
+from raftkit.invariants.recording.incarnation import Life, TraceMark
+from raftkit.invariants.recording.log import Log
+from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.rule import rule
+from raftkit.invariants.rules.requests import PREV_INDEX
+from raftkit.invariants.wrong_step import STALL_NS, Omitted, Taken, WrongStep, overdue_ns
 from raftkit.model import seconds
 from raftkit.trace import RpcAnswered
 from raftkit.trace.calls import PaperCall

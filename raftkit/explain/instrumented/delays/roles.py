@@ -2,12 +2,12 @@
 
 from collections.abc import Iterator
 
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.history import APPEND, SNAPSHOT, VOTE, History
-from raftkit.field_rules.recording.life import Life, Place
-from raftkit.field_rules.recording.variables import CANDIDATE, LEADER, Field
-from raftkit.field_rules.rule import rule
-from raftkit.field_rules.wrong_step import ONCE_NS, Omitted, WrongStep, overdue_ns, servers_text
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.history import APPEND, SNAPSHOT, VOTE, History
+from raftkit.invariants.recording.incarnation import Life, Place
+from raftkit.invariants.recording.variables import CANDIDATE, LEADER, Field
+from raftkit.invariants.rule import rule
+from raftkit.invariants.wrong_step import ONCE_NS, Omitted, WrongStep, overdue_ns, servers_text
 
 
 @rule(Field.TERM)

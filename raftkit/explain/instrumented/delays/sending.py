@@ -3,13 +3,13 @@
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.history import APPEND, SNAPSHOT, History
-from raftkit.field_rules.recording.life import Life, TraceMark
-from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.rule import rule
-from raftkit.field_rules.rules.requests import COMMIT, ENTRIES
-from raftkit.field_rules.wrong_step import Flaw, Taken, WrongStep
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.history import APPEND, SNAPSHOT, History
+from raftkit.invariants.recording.incarnation import Life, TraceMark
+from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.rule import rule
+from raftkit.invariants.rules.requests import COMMIT, ENTRIES
+from raftkit.invariants.wrong_step import Flaw, Taken, WrongStep
 from raftkit.model import LATE_INDEX_NS, seconds
 from raftkit.trace.calls import PaperCall
 

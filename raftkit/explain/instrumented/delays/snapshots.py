@@ -2,12 +2,12 @@
 
 from collections.abc import Iterator
 
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.history import SNAPSHOT, History
-from raftkit.field_rules.recording.life import Life, TraceMark
-from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
-from raftkit.field_rules.rule import rule
-from raftkit.field_rules.wrong_step import STALL_NS, Omitted, WrongStep, overdue_ns
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.history import SNAPSHOT, History
+from raftkit.invariants.recording.incarnation import Life, TraceMark
+from raftkit.invariants.recording.variables import OF_THE_LOG, Field
+from raftkit.invariants.rule import rule
+from raftkit.invariants.wrong_step import STALL_NS, Omitted, WrongStep, overdue_ns
 from raftkit.trace.calls import PaperCall
 
 

@@ -7,13 +7,13 @@ from itertools import takewhile
 import msgspec
 
 from raftkit.course.syntax_tree import Form
-from raftkit.field_rules.breaches import Breach
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import Place
-from raftkit.field_rules.recording.program import mentions
-from raftkit.field_rules.recording.records import NO_SITE, Caught, HeldLock, Site
-from raftkit.field_rules.rule import rule
-from raftkit.field_rules.wrong_step import ONCE_NS, STALL_NS, Flaw, Taken, WrongStep
+from raftkit.invariants.breaches import Breach
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import Place
+from raftkit.invariants.recording.program import mentions
+from raftkit.invariants.recording.records import NO_SITE, Caught, HeldLock, Site
+from raftkit.invariants.rule import rule
+from raftkit.invariants.wrong_step import ONCE_NS, STALL_NS, Flaw, Taken, WrongStep
 from raftkit.model import seconds
 from raftkit.support.text import pluralize
 

@@ -7,14 +7,14 @@ from itertools import pairwise, takewhile
 from typing import NamedTuple
 
 from raftkit.explain.instrumented.lines.targets import targets_of
-from raftkit.field_rules.breaches import TIMER, Breach
-from raftkit.field_rules.recording.execution import Execution
-from raftkit.field_rules.recording.history import APPEND, VOTE, History
-from raftkit.field_rules.recording.life import END, Life, Place, TraceMark, Write
-from raftkit.field_rules.recording.program import mentions
-from raftkit.field_rules.recording.variables import CANDIDATE, LEADER, Field
-from raftkit.field_rules.rule import rule
-from raftkit.field_rules.wrong_step import SENDS, STALL_NS, Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.breaches import TIMER, Breach
+from raftkit.invariants.recording.execution import Execution
+from raftkit.invariants.recording.history import APPEND, VOTE, History
+from raftkit.invariants.recording.incarnation import END, Life, Place, TraceMark, Write
+from raftkit.invariants.recording.program import mentions
+from raftkit.invariants.recording.variables import CANDIDATE, LEADER, Field
+from raftkit.invariants.rule import rule
+from raftkit.invariants.wrong_step import SENDS, STALL_NS, Flaw, Omitted, Taken, WrongStep
 from raftkit.model import MS, SECOND, seconds
 from raftkit.trace import FaultBegan, FaultEnded, RpcAnswered, RpcDelivered, RpcFailed, RpcReplied, RpcSent
 from raftkit.trace.messages import kind_of, names_a_vote

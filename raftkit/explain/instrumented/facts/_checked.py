@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 
 from raftkit.explain.instrumented.facts._last_change import FieldAt
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import END, Life
-from raftkit.field_rules.recording.variables import LEADER, Field
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import END, Life
+from raftkit.invariants.recording.variables import LEADER, Field
 from raftkit.model import Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import rule_of

@@ -14,10 +14,10 @@ from raftkit.explain.instrumented.facts._last_change import FieldAt, RecordedFie
 from raftkit.explain.instrumented.facts._read import read_paths
 from raftkit.explain.instrumented.facts._timers import is_time, timer_fields
 from raftkit.explain.instrumented.facts._unset import unset_request_fields
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import END, Life, Place
-from raftkit.field_rules.recording.program import mentions
-from raftkit.field_rules.recording.variables import Field
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import END, Life, Place
+from raftkit.invariants.recording.program import mentions
+from raftkit.invariants.recording.variables import Field
 from raftkit.model import Code, Failure, FieldFact
 from raftkit.model.failure_kinds import Trait, has_trait, is_overdue
 

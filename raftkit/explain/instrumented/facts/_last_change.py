@@ -4,12 +4,12 @@ from bisect import bisect_right
 from itertools import takewhile
 from typing import NamedTuple
 
-from raftkit.field_rules.recording.field_values import FieldWrite, field_text, line_of_write
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import END, Life
-from raftkit.field_rules.recording.log import Entries
-from raftkit.field_rules.recording.records import Site
-from raftkit.field_rules.recording.variables import Field
+from raftkit.invariants.recording.field_values import FieldWrite, field_text, line_of_write
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import END, Life
+from raftkit.invariants.recording.log import Entries
+from raftkit.invariants.recording.records import Site
+from raftkit.invariants.recording.variables import Field
 from raftkit.model import FieldFact, seconds
 
 LONGEST_SETTER = 4

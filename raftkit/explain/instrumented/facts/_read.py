@@ -3,9 +3,9 @@
 from collections.abc import Iterable, Iterator
 
 from raftkit.course.syntax_tree import Form, SyntaxNode
-from raftkit.field_rules.recording.field_values import name_in_source
-from raftkit.field_rules.recording.program import Program
-from raftkit.field_rules.recording.records import Site, SiteKind
+from raftkit.invariants.recording.field_values import name_in_source
+from raftkit.invariants.recording.program import Program
+from raftkit.invariants.recording.records import Site, SiteKind
 from raftkit.model import Code, SourceLine
 
 DEEPEST_CALL = 3

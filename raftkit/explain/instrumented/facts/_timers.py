@@ -7,10 +7,10 @@ from collections.abc import Collection, Iterator
 from itertools import pairwise
 
 from raftkit.explain.instrumented.facts._last_change import FieldAt, RecordedFields
-from raftkit.field_rules.recording.field_values import FieldWrite
-from raftkit.field_rules.recording.life import Life
-from raftkit.field_rules.recording.program import mentions
-from raftkit.field_rules.recording.records import TimeKind, TimeValue
+from raftkit.invariants.recording.field_values import FieldWrite
+from raftkit.invariants.recording.incarnation import Life
+from raftkit.invariants.recording.program import mentions
+from raftkit.invariants.recording.records import TimeKind, TimeValue
 
 _TIMER = "time|deadline|elapsed|heard|heartbeat|expir|tick|last.*(rec|contact|seen|active|reset)"
 _ELECTION = "elect|deadline|timeout"

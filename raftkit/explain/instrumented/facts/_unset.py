@@ -7,11 +7,11 @@ from collections import defaultdict
 from collections.abc import Iterator
 
 from raftkit.course.syntax_tree import Form, SyntaxNode
-from raftkit.field_rules.recording.execution import Execution
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import TraceMark
-from raftkit.field_rules.recording.program import Program, mentions
-from raftkit.field_rules.recording.records import Site
+from raftkit.invariants.recording.execution import Execution
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import TraceMark
+from raftkit.invariants.recording.program import Program, mentions
+from raftkit.invariants.recording.records import Site
 from raftkit.model import FieldFact
 from raftkit.trace import RpcSent
 from raftkit.trace.messages import normalize_name

@@ -2,10 +2,10 @@
 
 from dataclasses import replace
 
-from raftkit.field_rules.recording.execution import Execution, Statement
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import END
-from raftkit.field_rules.recording.program import mentions
+from raftkit.invariants.recording.execution import Execution, Statement
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import END
+from raftkit.invariants.recording.program import mentions
 from raftkit.model import Code
 
 LAST_STATEMENTS = 5

@@ -14,9 +14,9 @@ from raftkit.explain.instrumented.lines.function_run import FunctionRun
 from raftkit.explain.instrumented.lines.function_text import FunctionText
 from raftkit.explain.instrumented.lines.marked_pass import MarkedPass
 from raftkit.explain.instrumented.lines.values import values_text
-from raftkit.field_rules.recording.execution import Execution, Statement
-from raftkit.field_rules.recording.program import Program
-from raftkit.field_rules.recording.records import NO_SITE, SiteKind
+from raftkit.invariants.recording.execution import Execution, Statement
+from raftkit.invariants.recording.program import Program
+from raftkit.invariants.recording.records import NO_SITE, SiteKind
 from raftkit.model import MOST_EXCERPT_LINES, MOST_FULL_LINES, Code, SourceLine
 
 NEXT_LINE, SAME_BLOCK = 1.0, 0.7

@@ -5,10 +5,10 @@ from dataclasses import dataclass, replace
 from itertools import islice, pairwise
 
 from raftkit.course.syntax_tree import VARIABLE_MARK, Form, SyntaxNode
-from raftkit.field_rules.recording.execution import Execution, Statement
-from raftkit.field_rules.recording.life import Place
-from raftkit.field_rules.recording.program import Program
-from raftkit.field_rules.recording.records import Assignment, Site, SiteKind
+from raftkit.invariants.recording.execution import Execution, Statement
+from raftkit.invariants.recording.incarnation import Place
+from raftkit.invariants.recording.program import Program
+from raftkit.invariants.recording.records import Assignment, Site, SiteKind
 
 FARTHEST = 5
 """Steps from a use to what it depends on. An entry's term takes four: getter, argument, variable, ``nextIndex``."""

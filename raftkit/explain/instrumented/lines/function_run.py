@@ -4,9 +4,9 @@ from collections.abc import Iterable, Iterator
 from itertools import islice
 
 from raftkit.course.syntax_tree import Form
-from raftkit.field_rules.recording.execution import LONGEST, Execution, Statement
-from raftkit.field_rules.recording.program import Program
-from raftkit.field_rules.recording.records import Site, SiteKind
+from raftkit.invariants.recording.execution import LONGEST, Execution, Statement
+from raftkit.invariants.recording.program import Program
+from raftkit.invariants.recording.records import Site, SiteKind
 
 
 class FunctionRun:

@@ -3,8 +3,8 @@
 import re
 
 from raftkit.course.syntax_tree import Form
-from raftkit.field_rules.recording.program import LONGEST_LINE, Program
-from raftkit.field_rules.recording.records import Site
+from raftkit.invariants.recording.program import LONGEST_LINE, Program
+from raftkit.invariants.recording.records import Site
 
 FARTHEST_LINE = 1000
 """Lines that are read on each side of a statement. A generated function may have millions."""

@@ -17,14 +17,14 @@ from raftkit.explain.instrumented.lines.log_start import find_half_move, place_o
 from raftkit.explain.instrumented.lines.loose_ends import LooseEnds, fields_set_by
 from raftkit.explain.instrumented.lines.omitted import reaction_to
 from raftkit.explain.instrumented.lines.targets import targets_of
-from raftkit.field_rules.recording.execution import LONGEST, Execution, Statement
-from raftkit.field_rules.recording.field_values import name_in_source
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import Place, Write
-from raftkit.field_rules.recording.program import mentions
-from raftkit.field_rules.recording.records import Caught, Site, SiteKind, TimeValue, Waiting
-from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
-from raftkit.field_rules.wrong_step import SENDS, Flaw, Omitted, Taken
+from raftkit.invariants.recording.execution import LONGEST, Execution, Statement
+from raftkit.invariants.recording.field_values import name_in_source
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import Place, Write
+from raftkit.invariants.recording.program import mentions
+from raftkit.invariants.recording.records import Caught, Site, SiteKind, TimeValue, Waiting
+from raftkit.invariants.recording.variables import OF_THE_LOG, Field
+from raftkit.invariants.wrong_step import SENDS, Flaw, Omitted, Taken
 from raftkit.model import RAISED
 
 FIRST, CLOSE, SOURCE, NEAR, FAR = -1.5, 0.0, 0.8, 1.5, 3.0

@@ -4,10 +4,10 @@ A Raft keeps that start in up to three fields, such as ``lastIncludedIndex``, ``
 If ``Snapshot`` forgets one of them, the failure shows much later, at a line that is right.
 """
 
-from raftkit.field_rules.recording.field_values import FieldWrite, name_in_source
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import Life, Place
-from raftkit.field_rules.recording.program import mentions
+from raftkit.invariants.recording.field_values import FieldWrite, name_in_source
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import Life, Place
+from raftkit.invariants.recording.program import mentions
 
 _LOG_START = "^(last(includ|snap).*|snap.*|base|first|start)(index|idx|term)$|^(log)?(base|offset)$"
 

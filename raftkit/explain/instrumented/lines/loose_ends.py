@@ -8,9 +8,9 @@ from difflib import SequenceMatcher
 
 from raftkit.course.syntax_tree import Form
 from raftkit.explain.instrumented.lines.function_text import indentation_of, is_idle
-from raftkit.field_rules.recording.execution import Statement
-from raftkit.field_rules.recording.program import LONGEST_LINE, Program
-from raftkit.field_rules.recording.records import Site, SiteKind
+from raftkit.invariants.recording.execution import Statement
+from raftkit.invariants.recording.program import LONGEST_LINE, Program
+from raftkit.invariants.recording.records import Site, SiteKind
 
 _HEADS = ("if ", "elif ", "} else if ", "for ", "while ")
 """A `case` is often empty on purpose."""

@@ -8,8 +8,8 @@ from collections.abc import Iterable, Iterator
 from itertools import islice
 
 from raftkit.course.syntax_tree import Form
-from raftkit.field_rules.recording.execution import LONGEST, Execution, Statement
-from raftkit.field_rules.recording.life import Life, Place
+from raftkit.invariants.recording.execution import LONGEST, Execution, Statement
+from raftkit.invariants.recording.incarnation import Life, Place
 
 
 class MarkedPass:

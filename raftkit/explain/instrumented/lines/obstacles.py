@@ -8,10 +8,10 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from raftkit.course.syntax_tree import Form
-from raftkit.field_rules.recording.execution import Statement
-from raftkit.field_rules.recording.life import END
-from raftkit.field_rules.recording.program import Program
-from raftkit.field_rules.recording.records import SiteKind
+from raftkit.invariants.recording.execution import Statement
+from raftkit.invariants.recording.incarnation import END
+from raftkit.invariants.recording.program import Program
+from raftkit.invariants.recording.records import SiteKind
 
 
 class BlockingCondition(NamedTuple):

@@ -13,14 +13,14 @@ from itertools import islice, pairwise, takewhile
 from raftkit.explain.instrumented.lines.obstacles import BlockingCondition, find_blocking_condition
 from raftkit.explain.instrumented.lines.targets import proven_targets, targets_of
 from raftkit.explain.instrumented.lines.waits import cancelling, idle_thread
-from raftkit.field_rules.recording.execution import LONGEST, Execution, Statement
-from raftkit.field_rules.recording.field_values import name_in_source
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import END, Place, TraceMark, Write
-from raftkit.field_rules.recording.program import Program, mentions
-from raftkit.field_rules.recording.records import SiteKind
-from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken
+from raftkit.invariants.recording.execution import LONGEST, Execution, Statement
+from raftkit.invariants.recording.field_values import name_in_source
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import END, Place, TraceMark, Write
+from raftkit.invariants.recording.program import Program, mentions
+from raftkit.invariants.recording.records import SiteKind
+from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.wrong_step import Flaw, Omitted, Taken
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import RpcReplied, RpcSent, Started
 

@@ -9,8 +9,8 @@ from itertools import filterfalse
 
 from raftkit.course.syntax_tree import Form, SyntaxNode
 from raftkit.explain.instrumented.lines.flow import CALLERS, Flow, ValueUse, variables_of
-from raftkit.field_rules.recording.program import mentions
-from raftkit.field_rules.recording.records import Scalar, Site, SiteKind
+from raftkit.invariants.recording.program import mentions
+from raftkit.invariants.recording.records import Scalar, Site, SiteKind
 
 
 def is_flag(use: ValueUse) -> bool:

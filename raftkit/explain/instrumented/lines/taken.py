@@ -9,11 +9,11 @@ from typing import NamedTuple
 from raftkit.course.syntax_tree import NO_SYNTAX, VARIABLE_MARK, Form, SyntaxNode
 from raftkit.explain.instrumented.lines import reasons
 from raftkit.explain.instrumented.lines.flow import CALLERS, FARTHEST, Flow, ValueUse, variables_of
-from raftkit.field_rules.recording.life import Place, TraceMark, Write
-from raftkit.field_rules.recording.program import Program, mentions
-from raftkit.field_rules.recording.records import Site, SiteKind
-from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.wrong_step import Flaw, Taken
+from raftkit.invariants.recording.incarnation import Place, TraceMark, Write
+from raftkit.invariants.recording.program import Program, mentions
+from raftkit.invariants.recording.records import Site, SiteKind
+from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.wrong_step import Flaw, Taken
 from raftkit.trace import Applied, RpcSent
 from raftkit.trace.messages import normalize_name
 

@@ -2,11 +2,11 @@
 
 from collections.abc import Iterator
 
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.program import Program, mentions
-from raftkit.field_rules.recording.records import Site, SiteKind
-from raftkit.field_rules.recording.variables import Field
-from raftkit.field_rules.wrong_step import Omitted
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.program import Program, mentions
+from raftkit.invariants.recording.records import Site, SiteKind
+from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.wrong_step import Omitted
 
 _ROLES = "follow|cand|lead"
 

@@ -2,11 +2,11 @@
 
 import re
 
-from raftkit.field_rules.recording.execution import Statement
-from raftkit.field_rules.recording.life import Life, Write
-from raftkit.field_rules.recording.log import Entries
-from raftkit.field_rules.recording.program import LONGEST_LINE
-from raftkit.field_rules.recording.variables import Field
+from raftkit.invariants.recording.execution import Statement
+from raftkit.invariants.recording.incarnation import Life, Write
+from raftkit.invariants.recording.log import Entries
+from raftkit.invariants.recording.program import LONGEST_LINE
+from raftkit.invariants.recording.variables import Field
 
 MOST_VALUES = 4
 _GO = {"True": "true", "False": "false", "None": "nil"}

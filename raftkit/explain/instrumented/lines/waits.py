@@ -5,12 +5,12 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from itertools import pairwise
 
-from raftkit.field_rules.recording.execution import Execution
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import END, Life, Place
-from raftkit.field_rules.recording.program import Program
-from raftkit.field_rules.recording.records import Cancelled, ConnectFailed, SiteKind, Turn, Waiting
-from raftkit.field_rules.wrong_step import SENDS, Flaw, Omitted, Taken
+from raftkit.invariants.recording.execution import Execution
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import END, Life, Place
+from raftkit.invariants.recording.program import Program
+from raftkit.invariants.recording.records import Cancelled, ConnectFailed, SiteKind, Turn, Waiting
+from raftkit.invariants.wrong_step import SENDS, Flaw, Omitted, Taken
 from raftkit.model import MS, seconds
 
 APART_NS = 10 * MS

@@ -13,7 +13,7 @@ from raftkit.explain.instrumented.service._jobs import ServiceRun
 from raftkit.explain.instrumented.service._shared_tables import shared_tables
 from raftkit.explain.instrumented.service._stored import service_changes
 from raftkit.explain.instrumented.states import write_states
-from raftkit.field_rules.recording.records import Recording
+from raftkit.invariants.recording.records import Recording
 from raftkit.model import SAVED_SIZES, Failure
 from raftkit.trace.run_history import RunHistory
 

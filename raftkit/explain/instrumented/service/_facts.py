@@ -17,8 +17,8 @@ from raftkit.explain.service import (
     operations_of,
     wrong_answer,
 )
-from raftkit.field_rules.recording.field_values import FieldWrite
-from raftkit.field_rules.recording.records import ABSENT
+from raftkit.invariants.recording.field_values import FieldWrite
+from raftkit.invariants.recording.records import ABSENT
 from raftkit.model import MOST_FIELD_FACTS, Failure, FieldFact
 
 MOST_CANDIDATES = 50

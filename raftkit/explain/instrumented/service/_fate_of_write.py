@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 
 from raftkit.explain.instrumented.service._jobs import Job, ServiceRun
 from raftkit.explain.service import ClerkOperation
-from raftkit.field_rules.recording.field_values import FieldWrite
+from raftkit.invariants.recording.field_values import FieldWrite
 from raftkit.model import FieldFact
 
 COMPARED_TAIL = 8

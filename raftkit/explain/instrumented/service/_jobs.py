@@ -6,9 +6,9 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from raftkit.explain.instrumented.field_paths import pattern_of
-from raftkit.field_rules.recording.field_values import FieldWrite, field_writes, line_of_write
-from raftkit.field_rules.recording.records import Changed, PathRead, Received, Recording, Took, Turn
-from raftkit.field_rules.recording.replay import living
+from raftkit.invariants.recording.field_values import FieldWrite, field_writes, line_of_write
+from raftkit.invariants.recording.records import Changed, PathRead, Received, Recording, Took, Turn
+from raftkit.invariants.recording.replay import living
 from raftkit.model import FieldFact, seconds
 from raftkit.trace.run_history import RunHistory
 

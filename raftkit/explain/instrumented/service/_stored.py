@@ -26,8 +26,8 @@ from raftkit.explain.instrumented.field_paths import keys_in, outer_paths, patte
 from raftkit.explain.instrumented.recorded_changes import changes_in, fair_share
 from raftkit.explain.instrumented.service._jobs import Job, ServiceRun
 from raftkit.explain.value_text import format_value
-from raftkit.field_rules.recording.field_values import FieldWrite
-from raftkit.field_rules.recording.records import ABSENT
+from raftkit.invariants.recording.field_values import FieldWrite
+from raftkit.invariants.recording.records import ABSENT
 from raftkit.trace import Applied
 
 _QUOTED = re.compile(r"""["']([^"']*)["']""")

@@ -7,8 +7,8 @@ from raftkit.explain.cause import Cause, Hint
 from raftkit.explain.instrumented.facts import change_at
 from raftkit.explain.instrumented.stale._gap import Gap, gap_of
 from raftkit.explain.instrumented.stale._search import StaleRead
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.records import Site
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.records import Site
 from raftkit.model import MOST_FIELD_FACTS, Code, CodeBasis, SourceLine, seconds
 from raftkit.support.text import listed
 

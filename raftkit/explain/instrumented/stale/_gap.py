@@ -6,9 +6,9 @@ from typing import NamedTuple
 from raftkit.course.syntax_tree import Form
 from raftkit.explain.instrumented.lines.flow import ValueUse
 from raftkit.explain.instrumented.stale._search import CALLERS, StaleRead
-from raftkit.field_rules.recording.execution import Statement
-from raftkit.field_rules.recording.program import Program, is_lock_block, mentions
-from raftkit.field_rules.recording.records import Site
+from raftkit.invariants.recording.execution import Statement
+from raftkit.invariants.recording.program import Program, is_lock_block, mentions
+from raftkit.invariants.recording.records import Site
 
 _TAKES, _RELEASES = "^(r?lock|acquire)$", "^(r?unlock|release)$"
 """Also the names of a student's wrappers, such as ``rf.lock("ticker")``."""

@@ -7,13 +7,13 @@ from typing import NamedTuple
 
 from raftkit.explain.instrumented.lines import Origin, origin_of
 from raftkit.explain.instrumented.lines.flow import Flow, ValueUse
-from raftkit.field_rules.recording.field_values import FieldWrite, name_in_source
-from raftkit.field_rules.recording.history import History
-from raftkit.field_rules.recording.life import Write
-from raftkit.field_rules.recording.log import Entries
-from raftkit.field_rules.recording.records import SiteKind
-from raftkit.field_rules.recording.variables import OF_THE_LOG, Field
-from raftkit.field_rules.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.recording.field_values import FieldWrite, name_in_source
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.incarnation import Write
+from raftkit.invariants.recording.log import Entries
+from raftkit.invariants.recording.records import SiteKind
+from raftkit.invariants.recording.variables import OF_THE_LOG, Field
+from raftkit.invariants.wrong_step import Flaw, Omitted, Taken, WrongStep
 from raftkit.model import paper_rules as paper
 
 CALLERS = 8

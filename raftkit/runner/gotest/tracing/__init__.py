@@ -9,7 +9,7 @@ messages, also fields, or also statements. Reading these is work in Python, so w
 the command (``raftkit/sessions/batch/workers/worker_processes.py``).
 
 Where the trace is *blind*, correct servers can seem to break a rule, as after a killed Raft has won an election
-(``killed_rafts.py``). The oracles of messages, the rules on fields and the explainer all stop at that line.
+(``killed_rafts.py``). The oracles of messages, the invariants and the explainer all stop at that line.
 
 An instrumented run records one layer. Above Raft that is the service, unless Raft is to blame. Of a service, it
 records reads and changes of its data instead of statements.

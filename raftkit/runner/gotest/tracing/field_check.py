@@ -1,11 +1,11 @@
-"""Gives one group of a tapped run to the rules on fields."""
+"""Gives one group of a tapped run to the invariants."""
 
 from collections.abc import Sequence
 from dataclasses import replace
 
 from raftkit.explain.wrong_steps import failure_of_step
-from raftkit.field_rules.check import check_fields, find_reported_step
-from raftkit.field_rules.recording.history import History
+from raftkit.invariants.check import check_fields, find_reported_step
+from raftkit.invariants.recording.history import History
 from raftkit.model import STATE_INVARIANTS, Failure
 from raftkit.runner.gotest.rule_findings import RuleCheck
 from raftkit.runner.gotest.tracing.recordings import recording_of

@@ -9,8 +9,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from raftkit.course.complaints import OWN_CHECK, kind_meant, server_meant
-from raftkit.field_rules.recording.program import Program
-from raftkit.field_rules.recording.records import Emitted, Recording
+from raftkit.invariants.recording.program import Program
+from raftkit.invariants.recording.records import Emitted, Recording
 from raftkit.model import Code, CodeBasis, ExplanationStep, Failure, seconds
 from raftkit.trace import Applied, AppliedAfterKill, Event, Restored, ServerCrashed, SnapshotApplied
 

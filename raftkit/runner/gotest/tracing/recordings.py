@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from msgspec import structs
 
-from raftkit.field_rules.recording.records import Record, Recording, Turn
+from raftkit.invariants.recording.records import Record, Recording, Turn
 from raftkit.runner.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.runner.side_runs.recording_parts import InvalidRecording, RecordingParts
 from raftkit.worlds.messages import SourceLoaded

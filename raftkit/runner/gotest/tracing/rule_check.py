@@ -1,4 +1,4 @@
-"""Gives a tapped run to the oracles and the rules on fields. Nothing is written or explained, so this is cheap."""
+"""Gives a tapped run to the oracles and the invariants. Nothing is written or explained, so this is cheap."""
 
 from collections.abc import Sequence
 from dataclasses import replace

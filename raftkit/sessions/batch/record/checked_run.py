@@ -17,8 +17,8 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         condition: Which one, if its mode names that.
         has_oracles: False if only the tester has judged it, as in a lab without a Raft.
         broke: What the oracles or the tester have found, if anything.
-        wrong_steps: What the rules on fields have found, once for each kind.
-        rules: How many rules on fields have judged it.
+        wrong_steps: What the invariants have found, once for each kind.
+        rules: How many invariants have judged it.
         has_messages: Whether the oracles have judged its messages. In a suite, they do that in the first run.
         blind_spot: Why not all rules could be checked; mostly empty.
         skipped_checks: The checks that could not judge all of it, sorted.

@@ -198,7 +198,7 @@ class Findings:
         """How much was checked."""
         if not (self._counts or self.expects_checks):
             return self._extent
-        from raftkit.field_rules.check import CHECKED_RULES  # slow to import
+        from raftkit.invariants.check import CHECKED_RULES  # slow to import
 
         reason = self._reason[1] if self._counts else NONE_CHOSEN
         return replace(self._extent, rules=len(CHECKED_RULES), reason=reason)

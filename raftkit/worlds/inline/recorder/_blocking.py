@@ -2,7 +2,7 @@
 
 from traceback import walk_stack
 
-from raftkit.field_rules.recording.records import BlockingKind
+from raftkit.invariants.recording.records import BlockingKind
 from raftkit.simulator import Task
 from raftkit.support.paths import is_library_file
 

@@ -1,4 +1,4 @@
-"""Records the fields of a Raft without its statements, which is all that the rules on fields read."""
+"""Records the fields of a Raft without its statements, which is all that the invariants read."""
 
 from collections.abc import Callable
 from functools import partial

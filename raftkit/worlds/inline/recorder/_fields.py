@@ -12,7 +12,7 @@ from operator import attrgetter, is_, itemgetter
 from types import MemberDescriptorType, SimpleNamespace
 from typing import Any
 
-from raftkit.field_rules.recording.records import Changed, EntriesChanged, TimeKind, TimeValue
+from raftkit.invariants.recording.records import Changed, EntriesChanged, TimeKind, TimeValue
 from raftkit.model import SECOND
 from raftkit.support.own_errors import observer
 from raftkit.worlds.inline._tracebacks import presentable

@@ -13,7 +13,7 @@ from weakref import WeakKeyDictionary
 import msgspec
 
 from raftkit.contract import Location
-from raftkit.field_rules.recording.records import (
+from raftkit.invariants.recording.records import (
     NO_SITE,
     Blocked,
     Cancelled,

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from raftkit.field_rules.recording.records import Changed, PathRead, Took
+from raftkit.invariants.recording.records import Changed, PathRead, Took
 from raftkit.worlds.inline._incarnation import Incarnation
 from raftkit.worlds.inline.recorder._fields import ClassLayout
 from raftkit.worlds.inline.recorder._hooks import ENTER

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from functools import cache
 from typing import Any
 
-from raftkit.field_rules.recording.records import ABSENT
+from raftkit.invariants.recording.records import ABSENT
 from raftkit.support.own_errors import observer
 from raftkit.support.text import pluralize
 from raftkit.worlds.inline._tracebacks import presentable

@@ -9,7 +9,7 @@ from msgspec import structs
 from raftkit.contract import ApplyMsg
 from raftkit.course.python_tree import PythonScope, tree_of
 from raftkit.course.syntax_tree import VARIABLE_MARK, Form
-from raftkit.field_rules.recording.records import NO_SITE, Assignment, Site, SiteKind
+from raftkit.invariants.recording.records import NO_SITE, Assignment, Site, SiteKind
 from raftkit.simulator import is_text
 
 MUTATING_METHODS = frozenset({

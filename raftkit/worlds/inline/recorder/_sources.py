@@ -13,7 +13,7 @@ import msgspec
 
 from raftkit.contract import Location, is_generated
 from raftkit.course.python_tree import outline_of
-from raftkit.field_rules.recording.records import NO_SITE
+from raftkit.invariants.recording.records import NO_SITE
 from raftkit.model import Instrumentation
 from raftkit.simulator import compile_source
 from raftkit.support.paths import is_implementation_file, is_library_file

@@ -1,5 +1,5 @@
 // Package recorder records what a lab's code does in an instrumented run. ../rewriter inserts the calls to it, and writes the
-// tables that it needs. The records are those of raftkit/field_rules/recording/records.py.
+// tables that it needs. The records are those of raftkit/invariants/recording/records.py.
 //
 // The trace must be the same as without the recorder. So the recorder takes no lock, starts no goroutine, and never
 // waits or asks package time. It has no map either, because a map draws from the runtime's random numbers. Only one

@@ -10,7 +10,7 @@ import (
 
 const noSite = -1
 
-// The kinds of sites, as in raftkit/field_rules/recording/records.py.
+// The kinds of sites, as in raftkit/invariants/recording/records.py.
 const (
 	plain = iota
 	condition
@@ -31,7 +31,7 @@ func (p place) under(condition *site, branch bool) place {
 	return p
 }
 
-// A site is a statement, or the head of one with a body. Site in raftkit/field_rules/recording/records.py explains its fields.
+// A site is a statement, or the head of one with a body. Site in raftkit/invariants/recording/records.py explains its fields.
 type site struct {
 	place
 	number, line, lastLine, kind int
