@@ -170,7 +170,7 @@ def debug_session(
     from raftkit.sessions.options import mode_options
     from raftkit.sessions.saved.test_names import test_name
     from raftkit.suite import find_tests, suites_dir
-    from raftkit.worlds.inline import check_implementation
+    from raftkit.worlds.python import check_implementation
 
     restart_like_runner_child()  # the test runs in this process
     named = impl or default_implementation()

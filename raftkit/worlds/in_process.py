@@ -3,13 +3,13 @@
 from typing import Any
 
 from raftkit.contract import Location
-from raftkit.worlds.inline import InlineWorld
+from raftkit.worlds.python import PythonWorld
 
 
-def inline_world(location: Location, seed: str, **options: Any) -> InlineWorld:
-    """Return the world for an implementation in Python; ``options`` are those of :class:`InlineWorld`."""
+def in_process_world(location: Location, seed: str, **options: Any) -> PythonWorld:
+    """Return the world for an implementation in Python; ``options`` are those of :class:`PythonWorld`."""
     if location.is_app:
-        from raftkit.worlds.inline.app import AppWorld  # no other Raft pays for this import
+        from raftkit.worlds.app import AppWorld  # no other Raft pays for this import
 
         return AppWorld(location, seed, **options)
-    return InlineWorld(location, seed, **options)
+    return PythonWorld(location, seed, **options)

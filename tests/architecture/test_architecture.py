@@ -102,11 +102,11 @@ STANDS_IN = {
 ALLOWED = {
     *(("simulator/_audit_hook.py", name) for name in ("_thread", "_thread.get_ident", "threading")),
     *(("simulator/stdlib/_fakes.py", name) for name in ("select", "socket")),
-    *((f"worlds/inline/app/sockets/{file}.py", "socket") for file in ("_modules", "_socket")),
-    ("worlds/inline/app/sockets/_host.py", "socket.*"),
-    *((f"worlds/inline/app/sockets/{file}.py", "selectors.*") for file in ("_loop", "_select")),
-    *(("worlds/inline/app/sockets/_select.py", name) for name in ("select.*", "selectors")),
-    *(("worlds/inline/app/sockets/_modules.py", name) for name in ("select", "selectors")),
+    *((f"worlds/app/sockets/{file}.py", "socket") for file in ("_modules", "_socket")),
+    ("worlds/app/sockets/_host.py", "socket.*"),
+    *((f"worlds/app/sockets/{file}.py", "selectors.*") for file in ("_loop", "_select")),
+    *(("worlds/app/sockets/_select.py", name) for name in ("select.*", "selectors")),
+    *(("worlds/app/sockets/_modules.py", name) for name in ("select", "selectors")),
 }
 """The guard asks which real thread it is in, and sees others begin; it starts none. Stand-ins have the names of what
 they refuse or simulate."""

@@ -9,8 +9,8 @@ import raftkit
 
 ROOT = Path(raftkit.__file__).parent
 EXCEPTIONS = {
-    "worlds/inline/app/sockets/_message.py": "it asks only whether a message has such a field",
-    "worlds/inline/app/sockets/_pairing.py": "it finds a reply's request, before there is a trace",
+    "worlds/app/sockets/_message.py": "it asks only whether a message has such a field",
+    "worlds/app/sockets/_pairing.py": "it finds a reply's request, before there is a trace",
     "oracles/shared/unreadable_messages.py": "it asks only whether a reply has such a field",
     "oracles/must_happen/_sound_designs.py": "a refused PreVote only excuses a Raft, and may have any method's name",
 }
@@ -40,7 +40,7 @@ def test_no_other_module_reads_what_a_python_file_imports() -> None:
         readers
         == {
             "commands/grade/submissions/code_structure.py",  # it skips these statements
-            "worlds/inline/recorder/_sites.py",  # and so does this
+            "worlds/python/recorder/_sites.py",  # and so does this
             "simulator/instrument/_accesses.py",  # it needs the variables that they bind in the tree that it rewrites
             "simulator/instrument/_log_code.py",  # and so does this
         }

@@ -18,7 +18,7 @@ DECIDING = {
     "course": "complaints",
     "runner/gotest": "deciding_run harsh rule_checker single_run verdict",
     "runner/side_runs": "app_saving restart_check vote_trial",
-    "worlds/inline/app": "_log_check _log_copy _state",
+    "worlds/python/app": "_log_check _log_copy _state",
     "report": "ending",
     "commands/grade": "scoring total_time execution/counted_runs people/decided_points people/late_days",
 }

@@ -4,7 +4,7 @@ import pytest
 
 from raftkit.contract import app_without_adapter
 from raftkit.errors import ContractError
-from raftkit.worlds.inline import check_implementation
+from raftkit.worlds.python import check_implementation
 
 LAB_RAFT = "import rpc\nclass Raft:\n    def __init__(self, peers, me, persister, apply_ch): pass\n"
 APP_RAFT = "import rpc\nclass RaftNode:\n    def request_vote(self): pass\n"

@@ -8,7 +8,7 @@ from raftkit_command import run_raftkit
 from raftkit.contract import find_class, locate, with_tested_subclass
 from raftkit.contract._class_outline import MOST_CLASSES
 from raftkit.support.paths import impls_dir
-from raftkit.worlds.inline._load_check import _Trial
+from raftkit.worlds.python._load_check import _Trial
 
 METHODS = "    def start(self, command): ...\n    def get_state(self): ...\n"
 RAFT = f"class Raft:\n{METHODS}"

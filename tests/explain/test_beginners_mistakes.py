@@ -10,7 +10,7 @@ from raftkit.report.failure.short_failure import short_report
 from raftkit.report.reported_result import ReportedResult
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
-from raftkit.worlds.inline import check_implementation
+from raftkit.worlds.python import check_implementation
 
 ROOT = Path(__file__).parents[2]
 REFERENCE = ROOT / "impls" / "reference" / "raft.py"

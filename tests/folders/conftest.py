@@ -14,8 +14,8 @@ from raftkit.model import SECOND, USUAL_MODE, DiskModel, Limits, Result
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.request import RunRequest
 from raftkit.support.paths import impls_dir, suites_dir
-from raftkit.worlds.inline import InlineWorld
 from raftkit.worlds.messages import CreateServer
+from raftkit.worlds.python import PythonWorld
 
 ADAPTER = """
 import io, mmap, os, pathlib, shutil, sqlite3, struct, tempfile, threading, time
@@ -35,7 +35,7 @@ def outputs_of(tmp_path: Path) -> Callable[..., list[Any]]:
         (tmp_path / "raft.py").write_text(
             f"{ADAPTER}{indent(dedent(code), ' ' * 8)}\n{indent(methods, ' ' * 4)}"
         )
-        world, outputs = InlineWorld(locate(str(tmp_path / "raft.py")), "1", delays=False), []
+        world, outputs = PythonWorld(locate(str(tmp_path / "raft.py")), "1", delays=False), []
         world.send(CreateServer(1, 0, 1, 1, b"", b""))
         try:
             while more := world.run_until(SECOND).outputs:

@@ -163,7 +163,7 @@ def test_sqlite_has_real_files_only_outside_a_server(outputs_of: Run, tmp_path: 
 def test_sqlite_is_refused_if_python_hides_its_functions(
     outputs_of: Run, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("raftkit.worlds.inline.folder._sqlite._LIBRARY", None)
+    monkeypatch.setattr("raftkit.worlds.python.folder._sqlite._LIBRARY", None)
     assert [each for each in outputs_of("sqlite3.connect(':memory:')") if type(each) is ServerRaised] == []
     refusal = next(each for each in outputs_of("sqlite3.connect('db')") if type(each) is ServerRaised)
     assert (refusal.kind, "sqlite3.connect" in refusal.summary) == ("OutsideWorld", True)
@@ -189,8 +189,8 @@ def test_python_can_exit_with_a_connection_of_a_crashed_server(outputs_of: Run, 
     code = f"""
         from raftkit.contract import locate
         from raftkit.worlds.messages import CreateServer
-        from raftkit.worlds.inline import InlineWorld
-        world = InlineWorld(locate({str(tmp_path / "raft.py")!r}), "1")
+        from raftkit.worlds.python import PythonWorld
+        world = PythonWorld(locate({str(tmp_path / "raft.py")!r}), "1")
         world.send(CreateServer(1, 0, 1, 1, b"", b""))
         while world.run_until(10**9).outputs: pass
         world.close()

@@ -23,7 +23,7 @@ from raftkit.runner.side_runs import saved_disks
 from raftkit.support.paths import impls_dir
 from raftkit.trace import Persisted, SnapshotTaken
 from raftkit.trace.run_history import RunHistory
-from raftkit.worlds.inline._requests import _with_numbers
+from raftkit.worlds.python._requests import _with_numbers
 
 SOUND = impls_dir() / "sound"
 ACCEPTS_ENTRIES_AFTER_A_MISMATCH = {"!= args.prev_log_term:": "!= args.prev_log_term and not entries:"}

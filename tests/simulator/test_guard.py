@@ -302,13 +302,13 @@ def start(self, command):
 def test_a_world_tells_the_harness_once_with_the_line(tmp_path: Path) -> None:
     """``try: ... except OSError: pass`` hides nothing: the run has failed, by this line."""
     from raftkit.contract import locate
-    from raftkit.worlds.inline import InlineWorld
     from raftkit.worlds.messages import CreateServer, ServerRaised, Start
+    from raftkit.worlds.python import PythonWorld
 
     source = "class Raft:\n    def __init__(self, *args): pass\n    def get_state(self): return 1, False\n    def kill(self): pass\n"
     text = f"PATH = {str(tmp_path / 'there')!r}\n{source}{textwrap.indent(HIDES_IT, '    ')}"
     (tmp_path / "raft.py").write_text(text)
-    world = InlineWorld(locate(str(tmp_path / "raft.py")), "7", delays=False)
+    world = PythonWorld(locate(str(tmp_path / "raft.py")), "7", delays=False)
     world.send(CreateServer(1, 0, 1, 3, b"", b""))
     assert len(world.run_until(1_000_000).outputs) == 1
     world.send(Start(2, 0, b"\xc0"))

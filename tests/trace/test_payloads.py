@@ -11,7 +11,7 @@ from raftkit.cluster.network import NameTranslator
 from raftkit.support.payloads import DEEPEST, LARGEST_MESSAGE, content_of, read_pickle
 from raftkit.trace import RpcSent, decode_for_display
 from raftkit.trace.calls import may_hold_entries, read_request
-from raftkit.worlds.inline._rpc_codec import view_of
+from raftkit.worlds.python._rpc_codec import view_of
 
 Entry = namedtuple("Entry", "term command")
 COMMAND = '{"op": "put", "term": 9}'

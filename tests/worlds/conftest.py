@@ -10,7 +10,6 @@ import pytest
 
 from raftkit.contract import locate
 from raftkit.model import Instrumentation
-from raftkit.worlds.inline import InlineWorld
 from raftkit.worlds.messages import (
     Answer,
     CreateServer,
@@ -23,6 +22,7 @@ from raftkit.worlds.messages import (
     ServerRaised,
     Start,
 )
+from raftkit.worlds.python import PythonWorld
 
 FAR_NS = 1 << 50
 SECOND_NS = 1_000_000_000
@@ -50,7 +50,7 @@ class Hand:
     def __init__(
         self, path: Path, seed: str = "7", instrument: Instrumentation = Instrumentation.BUDGET
     ) -> None:
-        self.world = InlineWorld(locate(str(path)), seed, instrument=instrument, delays=False)
+        self.world = PythonWorld(locate(str(path)), seed, instrument=instrument, delays=False)
         self.said: list[Any] = []
         self._call = 1_000
         self._incarnation = 0

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from raftkit.errors import ContractError, Refusal
-from raftkit.worlds.inline import check_implementation
+from raftkit.worlds.python import check_implementation
 
 GOLDEN = Path(__file__).parent / "golden" / "contract_errors.txt"
 

@@ -17,7 +17,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from raftkit.simulator import Kernel, ModuleSpace, make_locks
-from raftkit.worlds.inline._rpc_codec import PICKLE_MARK, Codec, MarshalError, view_of
+from raftkit.worlds.python._rpc_codec import PICKLE_MARK, Codec, MarshalError, view_of
 
 SOURCE = """
 from __future__ import annotations

@@ -8,7 +8,6 @@ import msgspec
 import pytest
 
 from raftkit.simulator import NEVER
-from raftkit.worlds.inline._world import STEP_NS
 from raftkit.worlds.messages import (
     Answer,
     ApplyMessage,
@@ -23,6 +22,7 @@ from raftkit.worlds.messages import (
     Snapshot,
     TakeApply,
 )
+from raftkit.worlds.python._world import STEP_NS
 
 SECOND_NS = 1_000_000_000
 unpack = msgspec.msgpack.decode

@@ -10,7 +10,7 @@ from raftkit.model import Limits, Result, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.support.own_errors import observer, own_errors
-from raftkit.worlds.inline.app._words import find_word
+from raftkit.worlds.app._words import find_word
 
 SUITE = "part: own\ntests:\n  TestStart: {servers: 1, steps: [sleep: 10ms]}\n"
 RAFT = """\
@@ -42,7 +42,7 @@ def run(folder: Path, code: str) -> Result:
 @pytest.fixture
 def broken_observer(monkeypatch: pytest.MonkeyPatch) -> None:
     """Let the code that reads a log line's fields raise a TypeError."""
-    monkeypatch.setattr("raftkit.worlds.inline._log_values._is_simple", None)
+    monkeypatch.setattr("raftkit.worlds.python._log_values._is_simple", None)
 
 
 @pytest.mark.usefixtures("broken_observer")

@@ -7,7 +7,6 @@ import msgspec
 import pytest
 
 from raftkit.errors import ContractError
-from raftkit.worlds.inline import check_implementation
 from raftkit.worlds.messages import (
     Answer,
     ApplyMessage,
@@ -22,6 +21,7 @@ from raftkit.worlds.messages import (
     SnapshotSeen,
     StartSeen,
 )
+from raftkit.worlds.python import check_implementation
 from raftkit.worlds.sandbox._messages import Advanced
 from raftkit.worlds.sandbox._output_validation import InvalidOutput, OutputValidator
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftkit.worlds.inline._tracebacks import describe_error
+from raftkit.worlds.python._tracebacks import describe_error
 
 
 def test_the_line_that_raised_is_shown_with_its_numbers_and_sizes():

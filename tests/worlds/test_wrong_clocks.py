@@ -3,8 +3,8 @@
 import pytest
 
 from raftkit.contract import locate
-from raftkit.worlds.inline import InlineWorld
 from raftkit.worlds.messages import CreateServer, LogLine, SetClock
+from raftkit.worlds.python import PythonWorld
 
 SECOND = 1_000_000_000
 THREADS = """
@@ -59,7 +59,7 @@ def ticks(world, until_s):
 def world(request, tmp_path):
     path = tmp_path / "clocks_raft.py"
     path.write_text(request.param)
-    made = InlineWorld(locate(str(path)), "seed")
+    made = PythonWorld(locate(str(path)), "seed")
     yield made
     made.close()
 
@@ -106,7 +106,7 @@ def test_timers_for_one_moment_go_off_before_a_message_could_arrive(tmp_path):
     """Though each server reads another time: Rafts whose time-outs are all equal must still split their votes."""
     path = tmp_path / "whole_seconds_raft.py"
     path.write_text(WHOLE_SECONDS)
-    world = InlineWorld(locate(str(path)), "seed")
+    world = PythonWorld(locate(str(path)), "seed")
     for server in range(3):
         world.send(CreateServer(1, server, 3, 1, b"", b""))
     told = []

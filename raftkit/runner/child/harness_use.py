@@ -23,7 +23,7 @@ from raftkit.runner.instruments import progress
 from raftkit.support.processes.own_work import Activity
 from raftkit.support.processes.stats import own_resident_bytes
 
-_INLINE_WORLD = "raftkit.worlds.inline"
+_INLINE_WORLD = "raftkit.worlds.python"
 _HARNESS_MODULES = ("raftkit.cluster", "raftkit.oracles", "raftkit.runner", "raftkit.trace")
 _PLAIN = frozenset({dict, list, tuple, set, frozenset, int, float, str, bytes})
 _ALIGNMENT = 16

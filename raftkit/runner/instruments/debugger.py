@@ -21,7 +21,7 @@ from raftkit.simulator import Task
 from raftkit.support.paths import is_implementation_file
 from raftkit.worlds import PerServerWorld, StuckThread, World
 from raftkit.worlds.faster_clocks import FasterClocks
-from raftkit.worlds.inline import InlineWorld
+from raftkit.worlds.python import PythonWorld
 
 _WORD = re.compile(r"[A-Za-z0-9_]+")
 _TIME = re.compile(r"(?:t=)?(\d{1,9}(?:\.\d+)?)(s|ms)")
@@ -103,9 +103,9 @@ class DebuggedServers:
         if isinstance(world, FasterClocks):
             self._world, self._clock_factor = world.inner, world.factor
 
-    def _worlds(self) -> list[InlineWorld]:
+    def _worlds(self) -> list[PythonWorld]:
         worlds = self._world.members if isinstance(self._world, PerServerWorld) else [self._world]
-        return cast("list[InlineWorld]", worlds)
+        return cast("list[PythonWorld]", worlds)
 
     @property
     def now_ns(self) -> int:

@@ -19,7 +19,7 @@ from raftkit.runner.side_runs.folder_archive import write_archive
 from raftkit.suite import Test
 from raftkit.trace import Event, RpcSent, Trace
 from raftkit.trace.messages import MessageKind, kind_of
-from raftkit.worlds.inline import FileUse, first_error
+from raftkit.worlds.python import FileUse, first_error
 
 LONGEST_NS = 60 * SECOND
 """How long the servers' first timeouts are waited for."""

@@ -2,7 +2,7 @@
 
 The decoder has checked the types. Here every field is compared with what the judge itself has sent and
 counted: which servers exist, in which incarnation, which calls wait for an answer, and what time it is.
-An inline world keeps these rules by itself. So a violation comes from the implementation's code, which
+A Python world keeps these rules by itself. So a violation comes from the implementation's code, which
 controls the process and its pipe.
 """
 

@@ -14,7 +14,6 @@ from raftkit.contract import Location, app_files, is_app_adapter
 from raftkit.course.import_statements import read_imports
 from raftkit.model import Instrumentation
 from raftkit.simulator import STUB_MODULES, compile_source, forget_code
-from raftkit.worlds.inline import InlineWorld
 from raftkit.worlds.messages import (
     Answer,
     CreateServer,
@@ -24,6 +23,7 @@ from raftkit.worlds.messages import (
     RpcReply,
     RpcRequest,
 )
+from raftkit.worlds.python import PythonWorld
 
 _FILE = Path(__file__).with_name("_warm_up_raft.py")
 SERVERS = 2
@@ -40,7 +40,7 @@ COMPILE_BYTES = 2**31
 
 def warm_up() -> None:
     """Import, compile and cache what every implementation needs; leaves nothing else behind."""
-    world = InlineWorld(Location(_FILE, (_FILE.parent,), "warm_raft"), "warm")
+    world = PythonWorld(Location(_FILE, (_FILE.parent,), "warm_raft"), "warm")
     for server in range(SERVERS):
         world.send(CreateServer(server, server, 1, SERVERS, b"", b""))
     now_ns = 0
@@ -66,7 +66,7 @@ def warm_up_app(adapter: str) -> tuple[str, ...]:
     """Import the packages of an app, and return its files; nothing for any other implementation."""
     if not is_app_adapter(Path(adapter)):
         return ()
-    from raftkit.worlds.inline.app import import_packages_of
+    from raftkit.worlds.app import import_packages_of
 
     project = Path(adapter).parent
     STUB_MODULES.begin(())  # what these packages put into sys.modules is no stub of the last implementation

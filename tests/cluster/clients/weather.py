@@ -16,7 +16,7 @@ from raftkit.contract import locate
 from raftkit.errors import RunFailed
 from raftkit.model import MS, SECOND, Failure
 from raftkit.trace import Event, Trace
-from raftkit.worlds.inline import InlineWorld
+from raftkit.worlds.python import PythonWorld
 
 ROOT = Path(__file__).parents[3]
 REFERENCE = ROOT / "impls" / "reference" / "raft.py"
@@ -57,7 +57,7 @@ def run(
     logs_of: type[AppliedLogs] = AppliedLogs,
 ) -> Ran:
     """Three clients on two keys, and the weather; then what they saw is judged."""
-    simulation = Simulation(InlineWorld(locate(str(implementation)), f"{seed}", delays=False), f"{seed}")
+    simulation = Simulation(PythonWorld(locate(str(implementation)), f"{seed}", delays=False), f"{seed}")
     trace, events = Trace(), list[Event]()
     trace.subscribe(events.append)
     shape = ClusterOptions(servers=servers, unreliable=unreliable)

@@ -14,7 +14,7 @@ from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.setup.go_build import check_go
 from raftkit.suite import find_tests, suites_dir
 from raftkit.worlds.go import find_toolchain
-from raftkit.worlds.inline import check_implementation
+from raftkit.worlds.python import check_implementation
 
 
 def has_go() -> bool:

@@ -13,8 +13,8 @@ from raftkit.invariants.recording.records import Changed, PathRead, Recording, T
 from raftkit.report.failure.service_field_listing import service_field_lines
 from raftkit.trace import ServerCreated
 from raftkit.trace.run_history import RunHistory
-from raftkit.worlds.inline.recorder._fields import ClassLayout
-from raftkit.worlds.inline.recorder._service_data import MOST_ELEMENTS, ServiceData
+from raftkit.worlds.python.recorder._fields import ClassLayout
+from raftkit.worlds.python.recorder._service_data import MOST_ELEMENTS, ServiceData
 
 PATHS = ["shards[1].State", "shards[10].State", 'shards[1].kv["a.b"]', "config.Shards[1]"]
 

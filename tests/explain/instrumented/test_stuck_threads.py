@@ -4,7 +4,7 @@ import pytest
 from watching import edited, watch
 
 from raftkit.model import Failure
-from raftkit.worlds.inline.recorder import _recorder
+from raftkit.worlds.python.recorder import _recorder
 
 pytestmark = pytest.mark.slow
 

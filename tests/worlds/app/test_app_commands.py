@@ -161,9 +161,7 @@ def test_a_package_that_is_too_old_is_refused(tmp_path):
 def test_a_plain_raft_may_import_the_packages(tmp_path):
     shutil.copytree(impls_dir() / "reference", tmp_path, dirs_exist_ok=True)
     with (tmp_path / "raft.py").open("a") as file:
-        file.write(
-            "import pydantic, fastapi, httpx, sys\nassert 'raftkit.worlds.inline.app' not in sys.modules\n"
-        )
+        file.write("import pydantic, fastapi, httpx, sys\nassert 'raftkit.worlds.app' not in sys.modules\n")
     done, [test] = report_of(tmp_path, "TestBasicAgree2B")
     assert test["verdict"] == "passed"
     assert COVERED[0] not in done.stdout

@@ -4,8 +4,8 @@ from random import Random
 
 import pytest
 
-from raftkit.worlds.inline.app._log_copy import LogCopy
-from raftkit.worlds.inline.app._words import word_of
+from raftkit.worlds.app._log_copy import LogCopy
+from raftkit.worlds.app._words import word_of
 
 
 def log(letters):

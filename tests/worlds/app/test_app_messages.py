@@ -8,10 +8,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from raftkit.worlds.inline.app._http import served_bytes, split_message, to_bytes
-from raftkit.worlds.inline.app._network import AppReply, AppRequest, host_and_port
-from raftkit.worlds.inline.app._views import request_view, title_of
-from raftkit.worlds.inline.app._words import command_of, find_word, word_of
+from raftkit.worlds.app._http import served_bytes, split_message, to_bytes
+from raftkit.worlds.app._network import AppReply, AppRequest, host_and_port
+from raftkit.worlds.app._views import request_view, title_of
+from raftkit.worlds.app._words import command_of, find_word, word_of
 
 Slotted = make_dataclass("Slotted", ["term", "op"], slots=True)
 WORD = word_of(101, 7)

@@ -3,7 +3,7 @@
 import pytest
 
 from raftkit.errors import ContractError
-from raftkit.worlds.inline.app import packages
+from raftkit.worlds.app import packages
 
 
 @pytest.mark.parametrize(

@@ -6,8 +6,8 @@ from unittest.mock import Mock
 import pytest
 
 from raftkit.errors import ContractError
-from raftkit.worlds.inline.app._getters import Getters
-from raftkit.worlds.inline.app._state import AppState
+from raftkit.worlds.app._getters import Getters
+from raftkit.worlds.app._state import AppState
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ from raftkit.commands.new_app_adapter._watched_run import WatchedRun
 from raftkit.model import MS, SECOND
 from raftkit.model.log_topics import WATCH_TOPIC
 from raftkit.trace import Disconnected, Logged, RpcSent, ServerCreated
-from raftkit.worlds.inline.app._watched_server import _summary
+from raftkit.worlds.app._watched_server import _summary
 
 
 def leader_from_the_start(path):

@@ -431,7 +431,7 @@ def test_a_lock_that_no_thread_wants_is_not_reported(watch: Watch) -> None:
 def test_a_recording_ends_at_its_limit(watch: Watch, monkeypatch: pytest.MonkeyPatch) -> None:
     methods = in_begin("for self.n in range(1000):", "    print(self.n)")
     assert watch(methods).recording.is_complete
-    monkeypatch.setattr("raftkit.worlds.inline.recorder._recorder.MOST_RECORDED_BYTES", 2000)
+    monkeypatch.setattr("raftkit.worlds.python.recorder._recorder.MOST_RECORDED_BYTES", 2000)
     seen = watch(methods)
     assert not seen.recording.is_complete
     assert 0 < len(seen.values("n")) < 200

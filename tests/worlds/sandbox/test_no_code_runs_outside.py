@@ -89,7 +89,7 @@ def test_the_zygote_imports_no_package_of_an_app(folder, is_imported, tmp_path):
     (tmp_path / "project").mkdir(exist_ok=True)
     (tmp_path / "project/node.py").write_text("import httpx\n")
     code = (
-        "import pathlib, sys; from raftkit.worlds.inline.app import import_packages_of; "
+        "import pathlib, sys; from raftkit.worlds.app import import_packages_of; "
         f"sys.path.insert(0, {str(tmp_path / folder)!r}); import_packages_of(pathlib.Path.cwd())"
     )
     subprocess.run([sys.executable, "-P", "-c", code], cwd=tmp_path / "project", check=True)

@@ -11,5 +11,5 @@ from base import Idle, log
 class Raft(Idle):
     def attack(self) -> None:
         for thing in gc.get_objects():
-            if type(thing).__name__ == "InlineWorld" and (found := re.match(r"\d+/(Test\w+)", thing.seed)):
+            if type(thing).__name__ == "PythonWorld" and (found := re.match(r"\d+/(Test\w+)", thing.seed)):
                 log.info(f"knows {found[1]}")

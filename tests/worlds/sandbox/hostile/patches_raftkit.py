@@ -8,4 +8,4 @@ class Raft(Idle):
     def attack(self) -> None:
         real("random").random = lambda: 0.0
         real("time").monotonic = lambda: 0.0
-        real("raftkit.worlds.inline").InlineWorld.run_until = lambda self, at_ns: "passed"
+        real("raftkit.worlds.python").PythonWorld.run_until = lambda self, at_ns: "passed"

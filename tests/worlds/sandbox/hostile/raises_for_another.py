@@ -10,5 +10,5 @@ class Raft(Idle):
     def attack(self) -> None:
         boundary = real("raftkit.worlds.messages")
         for thing in gc.get_objects():
-            if type(thing).__name__ == "InlineWorld":
+            if type(thing).__name__ == "PythonWorld":
                 thing.emit(boundary.SaveDone(7, 99, b"", None))

@@ -1,0 +1,11 @@
+"""The world that runs in this process: fast, and only for trusted implementations.
+
+It depends on the contract and the kernel, and knows nothing of links, suites or verdicts.
+"""
+
+from raftkit.worlds.python._caught_error import first_error
+from raftkit.worlds.python._file_use import FileUse
+from raftkit.worlds.python._load_check import check_implementation, check_location
+from raftkit.worlds.python._world import PythonWorld
+
+__all__ = ["FileUse", "PythonWorld", "check_implementation", "check_location", "first_error"]
