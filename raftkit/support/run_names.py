@@ -52,7 +52,7 @@ def runs_folders() -> list[Path]:
 
 
 def find_path(name: str) -> Path:
-    """Return a path that a command has printed, here or in a folder above, such as ``hunt`` after ``-o hunt``."""
+    """Return a path that a command has printed, here or in a folder above, such as ``mine`` after ``-o mine``."""
     paths = (runs.parent.parent / name for runs in (RUNS, *runs_folders()))
     return next(filter(os.path.exists, paths), Path(name))
 

@@ -31,7 +31,7 @@ def next_step(options: BatchOptions, package: Package, spec: BatchSpec) -> str:
         )
 
     if not (mode.race or mode.condition):
-        # No run of a hunt has the race detector, and one run with it shows what many seeds miss.
+        # No run of a gotest batch has the race detector, and one run with it shows what many seeds miss.
         races = [] if mode.isolate else [again("look for data races", replace(mode, race=True), 1)]
         if runs < MANY_RUNS and mode.clock is Clock.VIRTUAL:
             more_seeds = again("try more seeds", mode, MANY_RUNS)

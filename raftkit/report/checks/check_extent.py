@@ -27,7 +27,7 @@ class CheckExtent:
         fewest_rules: How many of them have judged each of the runs ``with_fields`` at least.
         most_rules: How many at most.
         reason: Why something was left out; mostly empty.
-        with_crashes: The further runs of a hunt in which a server crashed after each kind of save.
+        with_crashes: The further runs of a gotest batch in which a server crashed after each kind of save.
         why_no_crashes: Why such a run could not be made, or says nothing; mostly empty.
         with_refused_votes: The runs of ``TestRefusedVotesChaos`` in ``gotest``: 0 or 1.
         why_no_refused_votes: Why that run could not be made, or says nothing; mostly empty.
@@ -51,7 +51,7 @@ class CheckExtent:
     why_no_refused_votes: str = ""
 
     def as_json(self) -> dict[str, int | str]:
-        """Return its fields. Only a hunt that has tried the other harsh conditions has their counts."""
+        """Return its fields. Only a gotest batch that has tried the other harsh conditions has their counts."""
         fields = asdict(self)
         if not (self.with_held_calls or self.with_slow_messages):
             del fields["with_held_calls"], fields["with_slow_messages"]

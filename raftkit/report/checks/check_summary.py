@@ -51,7 +51,7 @@ class ReportedFinding:
 
     @property
     def needs_crash(self) -> bool:
-        """Whether a hunt has found it by a crash after a save."""
+        """Whether a gotest batch has found it by a crash after a save."""
         return self.is_gotest and self.record.result.part == SAVES
 
     @property

@@ -185,7 +185,7 @@ def with_style(text: str) -> tuple[str, str]:
 
 
 def finding_listing(finding: ReportedFinding) -> dict[str, Any]:
-    """Return a finding for ``run.json``. That says enough even if the hunt ends before it writes the folder."""
+    """Return a finding for ``run.json``. That says enough even if the batch ends before it writes the folder."""
     record = finding.record
     return {
         "id": record.result.id,

@@ -26,7 +26,7 @@ T = TypeVar("T")
 
 TASKS_BETWEEN_COLLECTIONS = 50
 """``raftkit/cli/__init__.py`` puts off the first garbage collection, which makes a short command faster. A long
-hunt of a cheap test would gather 40 MB of garbage until then."""
+gotest batch of a cheap test would gather 40 MB of garbage until then."""
 _task_numbers = itertools.count(1)
 """Each process counts its own tasks."""
 

@@ -61,7 +61,7 @@ class FailedRuns(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def failed_tests(self) -> list[str]:
-        """A hunt's finding may be in a test that the user has not named."""
+        """A gotest batch's finding may be in a test that the user has not named."""
         return [test for test in dict.fromkeys((*self.tests, *self.failed)) if test in self.failed]
 
     @property

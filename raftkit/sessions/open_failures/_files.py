@@ -90,7 +90,7 @@ def _files(command: Command) -> list[Path]:
 
 @contextmanager
 def _locked(file: Path) -> Iterator[None]:
-    """Two commands may end at the same moment, such as a hunt and a session of ``--watch``."""
+    """Two commands may end at the same moment, such as a gotest batch and a session of ``--watch``."""
     folder = os.open(file.parent, os.O_RDONLY)
     try:
         with suppress(OSError):  # some network file systems have no locks

@@ -5,7 +5,7 @@ fails again, it moves to the entry of the new command.
 
 After an edit, a seed may take another path, and the seeds of bugs that were fixed long ago must not pile up. So a run
 then also leaves when its test has run with as many new seeds as it took to find it: one for an everyday failure, but
-500 for that of a hunt of 500. The same holds for a finding. Another simulator version counts as an edit.
+500 for that of a gotest batch of 500. The same holds for a finding. Another simulator version counts as an edit.
 """
 
 from collections import Counter

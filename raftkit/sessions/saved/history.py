@@ -115,7 +115,7 @@ class DefectReport(msgspec.Struct):
 
 
 class FindingReport(TestReport):
-    """A finding of a hunt: the first checked run that shows it, and how many do."""
+    """A finding of a gotest batch: the first checked run that shows it, and how many do."""
 
     among: int = 0
     count: int = 1
@@ -150,7 +150,7 @@ class RunReport(msgspec.Struct):
     """The one to start with comes first. A run that has not ended has none."""
     checked: CheckExtent | None = None
     checked_runs: int = 0
-    """The further runs of a hunt. They are in none of the counts above."""
+    """The further runs of a gotest batch. They are in none of the counts above."""
     findings: list[FindingReport] = msgspec.field(default_factory=list)
     go_test_refusal: str = ""
     side_failure: ReportedSideFailure | None = None

@@ -4,7 +4,7 @@
 
     .raftkit/runs/20260301T101500Z-7-4711/{run.json,untraced.json}
     .raftkit/runs/20260301T101500Z-7-4711/TestReElection2A-7/{trace.jsonl,result.json}
-    .raftkit/runs/20260301T101200Z-1-4690 -> ../../hunt      after -o hunt
+    .raftkit/runs/20260301T101200Z-1-4690 -> ../../mine      after -o mine
     .raftkit/runs/last -> 20260301T101500Z-7-4711
 
 It is a convenience: when it cannot be written, the run goes on without it.

@@ -82,7 +82,7 @@ def test_findings_have_their_own_list_and_count_as_no_failure(browser, served):
             )
         )
         page.wait_for_function("n => document.querySelector('#numbers b')?.textContent == n", arg=str(done))
-        return page.locator("#numbers > span").all_inner_texts()[1:], page.locator("#hunt").is_visible()
+        return page.locator("#numbers > span").all_inner_texts()[1:], page.locator("#extra-runs").is_visible()
 
     page = browser.new_page()
     page.goto(served.address)

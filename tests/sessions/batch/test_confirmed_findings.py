@@ -16,7 +16,7 @@ from raftkit.model.evidence import Evidence
 from raftkit.report.files.github import finding_annotations
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.sessions.batch import finding_search
-from raftkit.sessions.batch.plan.hunt_ledger import finding_keys
+from raftkit.sessions.batch.plan.work_ledger import finding_keys
 from raftkit.sessions.batch.record.checked_run import CheckedRun
 from raftkit.sessions.batch.tally.defects import GROUPS_IN_SUMMARY
 from raftkit.sessions.batch.tally.progress import RunProgress

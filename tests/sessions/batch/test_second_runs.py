@@ -76,7 +76,7 @@ def batch(seeds, *, tests=1, is_gotest=True, **mode):
 
 
 def checks(seeds, events):
-    """The further runs of the first test of `stress`. test_hunt_plan.py has those of `gotest`."""
+    """The further runs of the first test of `stress`. test_gotest_plan.py has those of `gotest`."""
     planner = Planner(batch(seeds, is_gotest=False), jobs=1)
     first = FirstRun(has_passed=True, events=events)
     runs = [run for chunk in planner.chunks(lambda test: 0.0) for run in chunk if run.test == 0]

@@ -31,16 +31,16 @@ def planned_crash_test(name: str) -> PlannedTest:
     )
 
 
-def crash_mode(hunt: RunMode, test: str) -> RunMode:
-    """Return their mode. A hunt's other options are meant for the lab's own tests."""
+def crash_mode(of_batch: RunMode, test: str) -> RunMode:
+    """Return their mode. A gotest batch's other options are meant for the lab's own tests."""
     # That scenario ends with a remark, and not with a failure.
-    fail_on_remarks = hunt.fail_on_remarks and test == REFUSED_VOTES
-    return RunMode(isolate=hunt.isolate, fail_on_remarks=fail_on_remarks)
+    fail_on_remarks = of_batch.fail_on_remarks and test == REFUSED_VOTES
+    return RunMode(isolate=of_batch.isolate, fail_on_remarks=fail_on_remarks)
 
 
-def crash_limits(hunt: Limits) -> Limits:
-    """Return their limits. A short ``--test-limit`` may suit the hunted test, but would fail these."""
-    return replace(hunt, test_ns=Limits().test_ns, total_ns=Limits().total_ns)
+def crash_limits(of_batch: Limits) -> Limits:
+    """Return their limits. A short ``--test-limit`` may suit the lab's own test, but would fail these."""
+    return replace(of_batch, test_ns=Limits().test_ns, total_ns=Limits().total_ns)
 
 
 def spec_of_run(spec: BatchSpec, test: PlannedTest) -> BatchSpec:
@@ -60,12 +60,14 @@ def spec_of_run(spec: BatchSpec, test: PlannedTest) -> BatchSpec:
 def _raft_of(spec: BatchSpec) -> Implementation:
     from raftkit.sessions.batch.plan.subjects import load_implementation  # slow to import
 
-    hunted = spec.versions[0]
+    lab = spec.versions[0]
     try:
-        package = find_package(hunted.spec, impls=impls_dir())
+        package = find_package(lab.spec, impls=impls_dir())
         raft = raft_beside(package)
         folder = str(raft.path.parent if raft else package.folder)
-        named = os.path.relpath(folder, spec.started_in) if is_service(package) else hunted.named
+        named = os.path.relpath(folder, spec.started_in) if is_service(package) else lab.named
         return replace(load_implementation(folder, SourceScope(isolate=spec.mode.isolate)), named=named)
-    except ContractError:  # the user may move or edit the lab during a hunt, which must still be counted
-        return hunted
+    except (
+        ContractError
+    ):  # the user may move or edit the lab during a gotest batch, which must still be counted
+        return lab

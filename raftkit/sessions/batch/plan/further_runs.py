@@ -37,7 +37,7 @@ class TappedCheck:
         condition: None for a plain run.
         reads_fields: Whether the servers' fields are checked, and not only their messages.
         patience: None if it may take as long as any run.
-        turn: The row of ``hunt_shares.py`` that pays for it.
+        turn: The row of ``extra_run_budget.py`` that pays for it.
     """
 
     seed: int

@@ -7,7 +7,7 @@ small enough to share out.
 A run's *index* says when it begins. It is the place of its seed among those of the batch, or negative for a pinned
 seed. A pinned seed that the batch also has runs only once, at its negative index.
 
-A hunt is planned in rounds, each from the work that the rounds before it have done.
+A gotest batch is planned in rounds, each from the work that the rounds before it have done.
 """
 
 from collections.abc import Callable, Iterable, Iterator
@@ -16,13 +16,13 @@ from heapq import merge
 from itertools import chain, groupby, repeat
 from typing import NamedTuple
 
+from raftkit.sessions.batch.plan.extra_run_budget import REFUSED_VOTES_PLACE, is_crash_run_due
 from raftkit.sessions.batch.plan.further_runs import FollowUps
-from raftkit.sessions.batch.plan.hunt import HuntFollowUps
-from raftkit.sessions.batch.plan.hunt_ledger import HuntLedger, round_of
-from raftkit.sessions.batch.plan.hunt_shares import REFUSED_VOTES_PLACE, is_crash_run_due
+from raftkit.sessions.batch.plan.gotest_follow_ups import GotestFollowUps
 from raftkit.sessions.batch.plan.second_runs import EARLY_SEEDS, StressFollowUps, has_checks
 from raftkit.sessions.batch.plan.seeds import DoneSeeds
 from raftkit.sessions.batch.plan.spec import BatchSpec
+from raftkit.sessions.batch.plan.work_ledger import WorkLedger, round_of
 from raftkit.sessions.batch.record.journal import Entry
 
 ORDINARY_CPU_SECONDS = 0.015
@@ -58,7 +58,7 @@ Chunk = list[PlannedRun]
 
 
 def has_further_runs(spec: BatchSpec) -> bool:
-    """Whether some seeds of a batch are followed by further runs. A batch of ``gotest`` is then called a hunt."""
+    """Whether some seeds of a batch are followed by further runs. That is the case for ``gotest`` with many seeds."""
     is_comparison = len(spec.versions) > 1
     if is_comparison or spec.is_perf or not has_checks(spec.mode):
         return False
@@ -84,7 +84,7 @@ class Planner:
         self._pinned_seeds = sorted({seed for _, seed in spec.pinned_runs})
         self._missing_pinned = set(spec.pinned_runs)
         self._added_by_pins = sum(spec.seeds.index_of(seed) < 0 for _, seed in spec.pinned_runs)
-        self._ledger = HuntLedger()
+        self._ledger = WorkLedger()
         self._unwanted = 0
         """The runs that a repeat leaves out. They count as done from the start."""
         for test, own in spec.own_seeds.items():
@@ -118,7 +118,7 @@ class Planner:
         return is_new
 
     def note_work(self, entry: Entry) -> None:
-        """Note what a run that is done has cost, for the later rounds of a hunt."""
+        """Note what a run that is done has cost, for the later rounds of a gotest batch."""
         if self._has_rounds:
             self._ledger.add(entry, self._spec.seeds.index_of(entry.seed))
 
@@ -214,7 +214,7 @@ class Planner:
         tests = len(spec.tests)
         if not spec.is_gotest:
             return StressFollowUps(place=place, tests=tests, checks_each=spec.mode.checks_rules)
-        return HuntFollowUps(
+        return GotestFollowUps(
             test=test,
             seed=run.seed,
             place=place,

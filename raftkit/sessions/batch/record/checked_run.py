@@ -24,7 +24,7 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         skipped_checks: The checks that could not judge all of it, sorted.
         suspicions: Those of them that were skipped at an apparent violation, sorted.
         could_not_start: Whether an error of raftkit is that reason, and nothing was checked.
-        turn: The row of ``hunt_shares.py`` that has paid for it, and ``work`` how much.
+        turn: The row of ``extra_run_budget.py`` that has paid for it, and ``work`` how much.
         crash_test: The test of raftkit's own that it has run instead; see ``crash_tests.py``.
         remark: The warning with which ``TestRefusedVotesChaos`` has ended, if any.
     """

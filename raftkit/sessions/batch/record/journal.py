@@ -48,8 +48,8 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         not_judged: What its oracles could not see.
         remarks: What they noticed that does not fail the test.
         is_excused: As in ``Result``, like ``inference``, ``side_failure``, ``app_variables`` and ``warnings``.
-        checks: The further runs that a hunt has made of its seed.
-        first_run: In a hunt, what its later rounds are planned by.
+        checks: The further runs that a gotest batch has made of its seed.
+        first_run: In a gotest batch, what its later rounds are planned by.
         result: The whole result of a Go package's own test, because ``--json`` lists these, also after ``--resume``.
     """
 

@@ -205,7 +205,7 @@ class Findings:
 
     @property
     def first_runs(self) -> list[FindingRun]:
-        """Of each kind, the run in which it comes early; of several, the one that a hunt with one job makes first."""
+        """Of each kind, the run in which it comes early; of several, the one that a batch with one job makes first."""
         runs = sorted(
             self._best.values(), key=lambda run: (not run.broke.has_evidence, self._first_seen[run.broke.key])
         )

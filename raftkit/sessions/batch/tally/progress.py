@@ -27,7 +27,7 @@ from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen.terminal import is_silenced
 from raftkit.runner.repeating.one_version import SourceChanged
 from raftkit.runner.request import GO_TEST_REMARKS
-from raftkit.sessions.batch.plan.hunt_shares import LATER_HUNT_WORK
+from raftkit.sessions.batch.plan.extra_run_budget import LATER_GOTEST_WORK
 from raftkit.sessions.batch.plan.planner import Planner, has_further_runs
 from raftkit.sessions.batch.plan.second_runs import EARLY_SEEDS, LATER_WORK
 from raftkit.sessions.batch.plan.spec import BatchSpec
@@ -163,7 +163,7 @@ class RunProgress:
         pace = self._last_run_at / (done - self.before)  # a long check that is under way says nothing yet
         if not self._check_seconds or self.spec.mode.checks_rules:
             return (size - done) * pace
-        later_work = LATER_HUNT_WORK if self.spec.is_gotest else LATER_WORK
+        later_work = LATER_GOTEST_WORK if self.spec.is_gotest else LATER_WORK
         # The early seeds have far more than their share of the checks, so the later ones go faster.
         early = sum(max(0, EARLY_SEEDS - count.done) for count in self.tally.tests.values())
         plain_pace = pace * self._plain_seconds / (self._plain_seconds + self._check_seconds)

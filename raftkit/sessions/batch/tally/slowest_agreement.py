@@ -1,4 +1,4 @@
-"""How close the passing runs of a hunt have come to the tester's deadline for an agreement."""
+"""How close the passing runs of a gotest batch have come to the tester's deadline for an agreement."""
 
 import re
 from typing import NamedTuple, Self

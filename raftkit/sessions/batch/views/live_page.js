@@ -110,7 +110,7 @@ function draw(progress, isOver) {
   byId("reports").hidden = !(problems.length || found);
   byId("head").hidden = !problems.length;
   drawProblems(byId("problems"), problems, isOver);
-  byId("hunt").hidden = !found;
+  byId("extra-runs").hidden = !found;
   drawProblems(byId("findings"), findings, isOver);
 }
 

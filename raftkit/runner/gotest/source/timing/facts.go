@@ -1,4 +1,4 @@
-// Notes what a hunt wants to know of a run that passes. Nothing here changes the run.
+// Notes what a gotest batch wants to know of a run that passes. Nothing here changes the run.
 
 package raftkit_timing
 

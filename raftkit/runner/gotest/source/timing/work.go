@@ -1,4 +1,4 @@
-// Counts what a run has done, so that a hunt can share out its work without a clock. Nothing here changes the run.
+// Counts what a run has done, so that a gotest batch can share out its work without a clock. Nothing here changes the run.
 
 package raftkit_timing
 

@@ -1,8 +1,8 @@
-"""Chooses the further runs that follow one seed of a hunt.
+"""Chooses the further runs that follow one seed of a gotest batch.
 
 Each kind of further run earns a share of the work that the plain runs have done, and pays for its runs from that. So
-a kind whose runs turn out to be costly gets fewer of them, and none starves another. ``hunt_shares.py`` has the shares.
-A kind whose runs keep showing a known finding gets only a small part of its share.
+a kind whose runs turn out to be costly gets fewer of them, and none starves another. ``extra_run_budget.py`` has the
+shares. A kind whose runs keep showing a known finding gets only a small part of its share.
 """
 
 from collections.abc import Iterator, Sequence
@@ -10,6 +10,14 @@ from dataclasses import dataclass
 from random import Random
 
 from raftkit.model import SECOND, RunMode
+from raftkit.sessions.batch.plan.extra_run_budget import (
+    EARLY_WORK,
+    MOST_RUNS,
+    REPEAT_PENALTY,
+    RUN_KINDS,
+    SHORT_RUN_EVENTS,
+    RunKind,
+)
 from raftkit.sessions.batch.plan.further_runs import (
     CrashRun,
     FirstRun,
@@ -21,17 +29,9 @@ from raftkit.sessions.batch.plan.further_runs import (
     TappedCheck,
     other_seed,
 )
-from raftkit.sessions.batch.plan.hunt_ledger import HANG, WorkDone, finding_keys, round_of
-from raftkit.sessions.batch.plan.hunt_shares import (
-    EARLY_WORK,
-    MOST_RUNS,
-    REPEAT_PENALTY,
-    RUN_KINDS,
-    SHORT_RUN_EVENTS,
-    RunKind,
-)
 from raftkit.sessions.batch.plan.second_runs import EARLY_SEEDS, FEW_TESTS
 from raftkit.sessions.batch.plan.seeds import DRAWN_BOUND
+from raftkit.sessions.batch.plan.work_ledger import HANG, WorkDone, finding_keys, round_of
 from raftkit.sessions.batch.record.checked_run import CheckedRun
 
 SLOWER, LATER_NS = 2, 20 * SECOND
@@ -41,7 +41,7 @@ FIRST_UNCHECKED_NUMBER = MOST_RUNS + 1
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class HuntFollowUps:
+class GotestFollowUps:
     """The further runs of one test and one seed.
 
     Attributes:

@@ -1,4 +1,4 @@
-"""How a hunt shares out its work: one row for each kind of further run of the lab's own test.
+"""How a gotest batch shares out its work: one row for each kind of further run of the lab's own test.
 
 Work is counted in events, of which about 100,000 take a second; see ``raftkit/runner/gotest/work.py``. The shares come
 from trials on published labs.
@@ -101,7 +101,7 @@ RUN_KINDS = (
     ),
 )
 """A seed's further runs are made in this order, so the cheap ones come first."""
-LATER_HUNT_WORK = sum(kind.later_share or kind.share for kind in RUN_KINDS)
+LATER_GOTEST_WORK = sum(kind.later_share or kind.share for kind in RUN_KINDS)
 """About what the further runs add to the later seeds."""
 EARLY_WORK = 600_000
 """Of one test and one kind of check. A mistake that a check can see mostly shows in one of the first few."""
@@ -114,7 +114,7 @@ REPEAT_PENALTY = 10
 because a second mistake may show in one of them, and an earlier occurrence is easier to explain."""
 
 REFUSED_VOTES_PLACE = 5
-"""The seed that ``TestRefusedVotesChaos`` follows. Every hunt reaches it, and by then it is known which tests pass."""
+"""The seed that ``TestRefusedVotesChaos`` follows. Every batch reaches it, and by then it is known which tests pass."""
 
 # The runs with a crash after each kind of save are tests of raftkit's own. They have fixed places, and no share.
 CRASH_RUN_PLACES = (6, 30)

@@ -1,4 +1,4 @@
-"""What the runs of a hunt have done so far, as far as the planner needs that."""
+"""What the runs of a gotest batch have done so far, as far as the planner needs that."""
 
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
@@ -32,7 +32,7 @@ FindingKeys = frozenset[tuple[str, ...]]
 
 
 def finding_keys(check: CheckedRun) -> FindingKeys:
-    """Return the kinds of finding after which a hunt makes fewer runs like this one.
+    """Return the kinds of finding after which a gotest batch makes fewer runs like this one.
 
     A wrong step without evidence is not among them: the runs that are left out might have had that evidence.
     """
@@ -101,8 +101,8 @@ class WorkDone:
         return with_findings / max(self.runs[turn], 1)
 
 
-class HuntLedger:
-    """The sums of each test in each round. A resumed hunt builds the same ones from its journal."""
+class WorkLedger:
+    """The sums of each test in each round. A resumed gotest batch builds the same ones from its journal."""
 
     def __init__(self) -> None:
         self._rounds: defaultdict[str, defaultdict[int, WorkDone]] = defaultdict(

@@ -9,6 +9,7 @@ from raftkit.model import SECOND, Failure, Limits, RunMode, Verdict
 from raftkit.model.harshness import Harshness
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.sessions.batch.plan.extra_run_budget import RUN_KINDS
 from raftkit.sessions.batch.plan.further_runs import (
     CrashRun,
     FirstRun,
@@ -16,11 +17,10 @@ from raftkit.sessions.batch.plan.further_runs import (
     RefusedVotesRun,
     TappedCheck,
 )
-from raftkit.sessions.batch.plan.hunt_ledger import round_of
-from raftkit.sessions.batch.plan.hunt_shares import RUN_KINDS
 from raftkit.sessions.batch.plan.planner import Planner
 from raftkit.sessions.batch.plan.seeds import Seeds
 from raftkit.sessions.batch.plan.spec import BatchSpec, PlannedTest
+from raftkit.sessions.batch.plan.work_ledger import round_of
 from raftkit.sessions.batch.record.checked_run import CheckedRun
 from raftkit.sessions.batch.record.journal import Entry
 
