@@ -35,7 +35,7 @@ def slow_timers(run: FailedRun) -> Cause | None:
         faster = variations.with_clock_factor(factor)
         if faster.failure is None:
             return _slow_timers_cause(timeouts_ns, factor, faster)
-        if _gets_further(run, faster.failure) and not faster.verdict.is_inconclusive:
+        if _gets_extra_runs(run, faster.failure) and not faster.verdict.is_inconclusive:
             causes.append(_slow_timers_cause(timeouts_ns, factor, faster))
         elif _ends_before_timeouts(run, measured):
             # A bug may still prevent a leader, but the first run has ended before that bug could matter.
@@ -53,7 +53,7 @@ def _fitting_factors(timeout_ns: int) -> list[int]:
     return [factor for factor in FACTORS if timeout_ns <= factor * FITTING_NS][:2]
 
 
-def _gets_further(run: FailedRun, faster: Failure) -> bool:
+def _gets_extra_runs(run: FailedRun, faster: Failure) -> bool:
     """Whether the first run has ended for want of an election, and the one with faster clocks for another reason."""
     lacks_election = run.failure.kind == "NoLeader" or not candidacies(run.history)
     return lacks_election and faster.kind != "NoLeader"

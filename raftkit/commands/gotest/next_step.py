@@ -9,7 +9,7 @@ from raftkit.report.reported_result import next_line
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.labs import is_service, names_a_lab
 from raftkit.sessions.batch.plan.options import BatchOptions
-from raftkit.sessions.batch.plan.planner import has_further_runs
+from raftkit.sessions.batch.plan.planner import has_extra_runs
 from raftkit.sessions.batch.plan.spec import BatchSpec
 from raftkit.sessions.options import gotest_options
 
@@ -35,7 +35,7 @@ def next_step(options: BatchOptions, package: Package, spec: BatchSpec) -> str:
         races = [] if mode.isolate else [again("look for data races", replace(mode, race=True), 1)]
         if runs < MANY_RUNS and mode.clock is Clock.VIRTUAL:
             more_seeds = again("try more seeds", mode, MANY_RUNS)
-            return "\n".join([more_seeds, *races]) if has_further_runs(spec) else more_seeds
+            return "\n".join([more_seeds, *races]) if has_extra_runs(spec) else more_seeds
         if races:
             return races[0]
     if not mode.condition:

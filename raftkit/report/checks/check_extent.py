@@ -20,14 +20,14 @@ class CheckExtent:
         in_part: Those of them in which something had to be left out.
         with_fields: Those of them that an invariant has judged.
         only_messages: Those of them that only the oracles have judged.
-        only_tester: Further runs with slow places that only the lab's tester has judged.
-        with_held_calls: Further runs in which calls were held, and which only the lab's tester has judged.
+        only_tester: Extra runs with slow places that only the lab's tester has judged.
+        with_held_calls: Extra runs in which calls were held, and which only the lab's tester has judged.
         with_slow_messages: The same for slower messages.
         rules: How many invariants there are.
         fewest_rules: How many of them have judged each of the runs ``with_fields`` at least.
         most_rules: How many at most.
         reason: Why something was left out; mostly empty.
-        with_crashes: The further runs of a gotest batch in which a server crashed after each kind of save.
+        with_crashes: The extra runs of a gotest batch in which a server crashed after each kind of save.
         why_no_crashes: Why such a run could not be made, or says nothing; mostly empty.
         with_refused_votes: The runs of ``TestRefusedVotesChaos`` in ``gotest``: 0 or 1.
         why_no_refused_votes: Why that run could not be made, or says nothing; mostly empty.
@@ -111,7 +111,7 @@ class CheckExtent:
 
     @property
     def harsh_unchecked(self) -> int:
-        """All further runs that only the lab's tester has judged."""
+        """All extra runs that only the lab's tester has judged."""
         return self.only_tester + self.with_held_calls + self.with_slow_messages
 
     def _fault_lines(self) -> list[str]:

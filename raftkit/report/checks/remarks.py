@@ -24,7 +24,7 @@ class RemarksTold:
         self._first: dict[str, Remark] = {}
         self._counts: dict[str, int] = {}
         self._runs = 0
-        self._of_further_runs: set[str] = set()
+        self._of_extra_runs: set[str] = set()
         for remarks in runs:
             self.add(remarks)
 
@@ -35,11 +35,11 @@ class RemarksTold:
             self._first.setdefault(remark.habit, remark)
             self._counts[remark.habit] = self._counts.get(remark.habit, 0) + 1
 
-    def add_further(self, remark: Remark) -> None:
+    def add_extra_run(self, remark: Remark) -> None:
         """Take in the remark of an extra run of another test. The counted runs could not have had it."""
         self._first.setdefault(remark.habit, remark)
         self._counts[remark.habit] = self._counts.get(remark.habit, 0) + 1
-        self._of_further_runs.add(remark.habit)
+        self._of_extra_runs.add(remark.habit)
 
     def first_of(self, kinds: Container[str]) -> Remark | None:
         """Return the first remark of one of these kinds."""
@@ -65,7 +65,7 @@ class RemarksTold:
 
     def _lines(self, remark: Remark) -> list[str]:
         runs = f" (in {self._counts[remark.habit]:,} of {self._runs:,} runs)" if self._runs > 1 else ""
-        if remark.habit in self._of_further_runs:
+        if remark.habit in self._of_extra_runs:
             runs = ""
         return remark_lines(remark, "warning: ", runs)
 

@@ -1,6 +1,6 @@
 """What a run of a lab's own test is for.
 
-``ForVerdict`` is a seed's first run, and ``ForFinding`` stores a mistake that a further run has shown. ``ForVariation``
+``ForVerdict`` is a seed's first run, and ``ForFinding`` stores a mistake that an extra run has shown. ``ForVariation``
 follows a pass, and asks whether the test also passes under a harsh condition. To explain a run, see ``tracing``.
 """
 

@@ -138,10 +138,10 @@ class BatchLoop:
                 if self._first_result_at is None:
                     self._first_result_at = progress.seconds
                 if entry.broke is not None and entry.broke.kind == MACHINE_FAULT:
-                    self._has_machine_fault = True  # further runs would end in the same way
+                    self._has_machine_fault = True  # extra runs would end in the same way
 
     def _poll(self) -> bool:
-        """Update the view when that is due, and return whether the pool must begin no further run.
+        """Update the view when that is due, and return whether the pool must begin no extra run.
 
         Raises:
             RunCancelled: Even the runs under way must end, as when the user has interrupted or closed the output.

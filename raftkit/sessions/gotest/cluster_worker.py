@@ -13,7 +13,7 @@ from raftkit.errors import RaftkitError
 from raftkit.runner.gotest.build import BuiltProgram
 from raftkit.runner.gotest.select import list_tests
 from raftkit.sessions.batch.dask import ClusterError
-from raftkit.sessions.gotest.further_worker import FurtherRunWorker
+from raftkit.sessions.gotest.extra_run_worker import ExtraRunWorker
 from raftkit.sessions.gotest.worker import GoTestWorker
 from raftkit.worlds.go import find_toolchain
 from raftkit.worlds.sandbox import isolation_here
@@ -21,7 +21,7 @@ from raftkit.worlds.sandbox import isolation_here
 
 def cluster_worker(
     worker: GoTestWorker, client_cwd: str, should_stop: Callable[[], bool], *, cwd: Path
-) -> FurtherRunWorker:
+) -> ExtraRunWorker:
     """Return the client's worker with this machine's copies of the files. ``cwd`` is the copy of ``client_cwd``.
 
     Raises:
@@ -50,4 +50,4 @@ def cluster_worker(
         ) from None
     here = replace(package, folder=Path(f"{copies}{package.folder}"), root=Path(root))
     worker = replace(worker, package=here, program=program, should_stop=should_stop, built_in=package.root)
-    return FurtherRunWorker(worker)
+    return ExtraRunWorker(worker)

@@ -17,7 +17,7 @@ from raftkit.sessions.batch.record.journal import Entry
 from raftkit.sessions.batch.tally.slowest_agreement import ExplainedMiss
 from raftkit.sessions.batch.workers.task import BatchTask, TaskOutcome
 from raftkit.sessions.batch.workers.worker_processes import ShouldStop, WorkerProcesses
-from raftkit.sessions.gotest.further_worker import FurtherRunWorker
+from raftkit.sessions.gotest.extra_run_worker import ExtraRunWorker
 
 if TYPE_CHECKING:
     from raftkit.runner.gotest.tracing.tracer import Tracer
@@ -35,7 +35,7 @@ _task_numbers = itertools.count(1)
 class LabWorker:
     """Does the work, in the process that has it."""
 
-    runs: FurtherRunWorker
+    runs: ExtraRunWorker
     spec: BatchSpec
     # The workers of all threads share this, because a second tracer would build its program again.
     _tracers: "dict[RunMode, Tracer]" = field(default_factory=dict)

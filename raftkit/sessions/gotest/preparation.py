@@ -11,7 +11,7 @@ from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.select import part_of
 from raftkit.runner.gotest.tapped_build import with_tapped_twin
 from raftkit.runner.repeating.recipe import Recipe
-from raftkit.sessions.batch.plan.planner import has_further_runs
+from raftkit.sessions.batch.plan.planner import has_extra_runs
 from raftkit.sessions.batch.plan.spec import BatchSpec, PlannedTest
 from raftkit.sessions.shown_build import shown_build
 from raftkit.support.text import sanitize_line
@@ -36,7 +36,7 @@ def build_program(package: Package, run: BatchSpec | Recipe, folder: Path) -> Go
 def _needs_oracles(run: BatchSpec | Recipe) -> bool:
     mode = run.mode
     seeks_evidence = mode.condition and mode.oracles is OracleSet.ALL and mode.clock is Clock.VIRTUAL
-    return mode.checks_rules or seeks_evidence or (isinstance(run, BatchSpec) and has_further_runs(run))
+    return mode.checks_rules or seeks_evidence or (isinstance(run, BatchSpec) and has_extra_runs(run))
 
 
 def planned_test(test: str, package: Package) -> PlannedTest:

@@ -26,7 +26,7 @@ from raftkit.runner.gotest.tracing.tracer import Tracer
 from raftkit.runner.repeating.recipe import Recipe, SavedFailure, load_failure, use_recorded_go
 from raftkit.sessions.batch.record.run_folder import write_run_folder, write_timeline
 from raftkit.sessions.batch.workers.task import BatchTask
-from raftkit.sessions.gotest.further_worker import FurtherRunWorker
+from raftkit.sessions.gotest.extra_run_worker import ExtraRunWorker
 from raftkit.sessions.gotest.preparation import build_program, planned_test
 from raftkit.sessions.gotest.worker import GoTestWorker
 from raftkit.sessions.saved.history import SavedRun
@@ -165,7 +165,7 @@ def _run_again(
         folder=str(folder or scratch / AGAIN),
         keep="all",
     )
-    result = FurtherRunWorker(GoTestWorker(package, program, never_cancel)).make(task).result
+    result = ExtraRunWorker(GoTestWorker(package, program, never_cancel)).make(task).result
     assert result is not None
     where = failure.where if (failure := kept.failure) else None  # the trace of a grading quotes no test
     return result, Tracer(

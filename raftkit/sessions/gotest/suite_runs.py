@@ -35,7 +35,7 @@ from raftkit.sessions.batch.plan.crash_tests import (
     crash_mode,
     planned_crash_test,
 )
-from raftkit.sessions.batch.plan.further_runs import CrashRun, RefusedVotesRun
+from raftkit.sessions.batch.plan.extra_runs import CrashRun, RefusedVotesRun
 from raftkit.sessions.batch.plan.second_runs import LONGEST_SECONDS
 from raftkit.sessions.batch.record.checked_run import CheckedRun
 from raftkit.sessions.batch.record.run_folder import remove_run_folder

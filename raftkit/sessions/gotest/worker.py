@@ -27,7 +27,7 @@ from raftkit.runner.gotest.traceable import can_be_traced
 from raftkit.runner.gotest.verdict import Ending
 from raftkit.runner.gotest.work import BYTES_AN_EVENT, EVENTS_AN_RPC, work_of_process
 from raftkit.runner.judging.machine_check import as_error, run_with_machine_check
-from raftkit.sessions.batch.plan.further_runs import FirstRun
+from raftkit.sessions.batch.plan.extra_runs import FirstRun
 from raftkit.sessions.batch.record.checked_run import CheckedRun
 from raftkit.sessions.batch.record.run_folder import remove_run_folder
 from raftkit.sessions.batch.tally.slowest_agreement import SlowAgreement

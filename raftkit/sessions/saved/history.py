@@ -150,7 +150,7 @@ class RunReport(msgspec.Struct):
     """The one to start with comes first. A run that has not ended has none."""
     checked: CheckExtent | None = None
     checked_runs: int = 0
-    """The further runs of a gotest batch. They are in none of the counts above."""
+    """The extra runs of a gotest batch. They are in none of the counts above."""
     findings: list[FindingReport] = msgspec.field(default_factory=list)
     go_test_refusal: str = ""
     side_failure: ReportedSideFailure | None = None

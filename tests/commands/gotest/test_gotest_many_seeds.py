@@ -24,7 +24,7 @@ from raftkit.sessions.batch.plan.spec import load_spec
 from raftkit.sessions.batch.tally.progress import RunProgress
 from raftkit.sessions.batch.views.live_page import LivePage
 from raftkit.sessions.batch.views.reporters import PageReporter
-from raftkit.sessions.gotest.further_worker import finding_beside_steps
+from raftkit.sessions.gotest.extra_run_worker import finding_beside_steps
 from raftkit.sessions.saved.text import failure_in
 
 HUNT = ("TestUnreliableAgree2C", "--seed", "1", "-n", "10")

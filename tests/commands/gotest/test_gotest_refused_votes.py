@@ -11,7 +11,7 @@ from raftkit_command import run_raftkit
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner.child.client import never_cancel
 from raftkit.runner.gotest.build import Package
-from raftkit.sessions.batch.plan.further_runs import RefusedVotesRun
+from raftkit.sessions.batch.plan.extra_runs import RefusedVotesRun
 from raftkit.sessions.gotest.suite_runs import SuiteRuns
 
 pytestmark = [needs_go, pytest.mark.slow]

@@ -10,7 +10,7 @@ from raftkit.model.harshness import Harshness
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.sessions.batch.plan.extra_run_budget import RUN_KINDS
-from raftkit.sessions.batch.plan.further_runs import (
+from raftkit.sessions.batch.plan.extra_runs import (
     CrashRun,
     FirstRun,
     HarshRun,
@@ -91,11 +91,11 @@ class Hunt:
             has_snapshots="Snap" in test,
         )
         made, further = [], self.further.setdefault((test, run.seed), [])
-        for further_run in run.follow_ups.after(first, made):
-            further.append(further_run)
-            factor = self.check_factor if isinstance(further_run, TappedCheck) else 1
-            turn = getattr(further_run, "turn", "")
-            broke = HANG if self.hangs else self.finds(further_run)
+        for extra_run in run.follow_ups.after(first, made):
+            further.append(extra_run)
+            factor = self.check_factor if isinstance(extra_run, TappedCheck) else 1
+            turn = getattr(extra_run, "turn", "")
+            broke = HANG if self.hangs else self.finds(extra_run)
             made.append(CheckedRun(turn=turn, work=factor * first.work, broke=broke))
         return Entry(test=test, seed=run.seed, verdict=Verdict.PASSED, checks=tuple(made), first_run=first)
 
@@ -224,13 +224,13 @@ def test_refused_votes_come_with_ten_seeds():
 
 @pytest.mark.parametrize("work", [CHEAP, COSTLY])
 def test_runs_that_repeat_a_finding_get_a_small_share_and_the_others_keep_theirs(work):
-    def further_runs(**findings):
+    def extra_runs(**findings):
         return Hunt(270, work, **findings).run().runs(OF_OWN_TEST)
 
     def others(runs):
         return [run for run in runs if run.condition is not Harshness.SLOW_PLACES]
 
-    before, now = further_runs(), further_runs(finds=found_with_slow_places)
+    before, now = extra_runs(), extra_runs(finds=found_with_slow_places)
     repeats_before = sum(found_with_slow_places(run) is not None for run in before)
     repeats_now = sum(found_with_slow_places(run) is not None for run in now)
     assert 2 < repeats_now < repeats_before / 3

@@ -16,8 +16,8 @@ from raftkit.model import (
 )
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.repeating.tested_source import Implementation
-from raftkit.sessions.batch.plan.further_runs import FirstRun
-from raftkit.sessions.batch.plan.planner import Planner, has_further_runs
+from raftkit.sessions.batch.plan.extra_runs import FirstRun
+from raftkit.sessions.batch.plan.planner import Planner, has_extra_runs
 from raftkit.sessions.batch.plan.second_runs import FailureToExplain, choose_checked, choose_explained
 from raftkit.sessions.batch.plan.seeds import Seeds
 from raftkit.sessions.batch.plan.spec import BatchSpec, PlannedTest
@@ -95,9 +95,9 @@ def checks(seeds, events):
         (10, {"clock": Clock.REAL}, False, False),
     ],
 )
-def test_ten_seeds_get_further_runs(seeds, mode, in_gotest, in_stress):
-    assert has_further_runs(batch(seeds, **mode)) is in_gotest
-    assert has_further_runs(batch(seeds, is_gotest=False, **mode)) is in_stress
+def test_ten_seeds_get_extra_runs(seeds, mode, in_gotest, in_stress):
+    assert has_extra_runs(batch(seeds, **mode)) is in_gotest
+    assert has_extra_runs(batch(seeds, is_gotest=False, **mode)) is in_stress
 
 
 def test_the_checks_grow_with_the_work():

@@ -21,7 +21,7 @@ from raftkit.runner.purpose import FewerCrashes
 from raftkit.runner.setup.left_out import runnable_tests as fitting_tests
 from raftkit.runner.side_runs.fewer_crashes import SEVERAL, with_crash
 from raftkit.sessions.batch.plan.crash_tests import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
-from raftkit.sessions.batch.plan.further_runs import CrashRun
+from raftkit.sessions.batch.plan.extra_runs import CrashRun
 from raftkit.sessions.gotest.suite_runs import SuiteRuns
 from raftkit.suite import find_tests, suites_dir
 from raftkit.support.paths import impls_dir

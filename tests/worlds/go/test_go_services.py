@@ -135,7 +135,7 @@ class TestRuns:
         failures = (run(child, request_for(service, mutant.test, seed)).failure for seed in range(1, 5))
         assert next(filter(None, failures)).kind == mutant.kind
 
-    def test_a_denied_retry_is_blamed_without_further_runs(
+    def test_a_denied_retry_is_blamed_without_extra_runs(
         self, mutants: Callable[[str], Path], child: RunnerClient, tmp_path: Path
     ) -> None:
         service = mutants("versions")

@@ -1,4 +1,4 @@
-"""How a gotest batch shares out its work: one row for each kind of further run of the lab's own test.
+"""How a gotest batch shares out its work: one row for each kind of extra run of the lab's own test.
 
 Work is counted in events, of which about 100,000 take a second; see ``raftkit/runner/gotest/work.py``. The shares come
 from trials on published labs.
@@ -16,7 +16,7 @@ from raftkit.model.harshness import Harshness
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RunKind:
-    """One kind of further run.
+    """One kind of extra run.
 
     Attributes:
         name: Its name in the journal's field ``turn``.
@@ -100,9 +100,9 @@ RUN_KINDS = (
         usual_cost=7,
     ),
 )
-"""A seed's further runs are made in this order, so the cheap ones come first."""
+"""A seed's extra runs are made in this order, so the cheap ones come first."""
 LATER_GOTEST_WORK = sum(kind.later_share or kind.share for kind in RUN_KINDS)
-"""About what the further runs add to the later seeds."""
+"""About what the extra runs add to the later seeds."""
 EARLY_WORK = 600_000
 """Of one test and one kind of check. A mistake that a check can see mostly shows in one of the first few."""
 MOST_RUNS = 8

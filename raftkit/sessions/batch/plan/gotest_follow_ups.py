@@ -1,6 +1,6 @@
-"""Chooses the further runs that follow one seed of a gotest batch.
+"""Chooses the extra runs that follow one seed of a gotest batch.
 
-Each kind of further run earns a share of the work that the plain runs have done, and pays for its runs from that. So
+Each kind of extra run earns a share of the work that the plain runs have done, and pays for its runs from that. So
 a kind whose runs turn out to be costly gets fewer of them, and none starves another. ``extra_run_budget.py`` has the
 shares. A kind whose runs keep showing a known finding gets only a small part of its share.
 """
@@ -18,10 +18,10 @@ from raftkit.sessions.batch.plan.extra_run_budget import (
     SHORT_RUN_EVENTS,
     RunKind,
 )
-from raftkit.sessions.batch.plan.further_runs import (
+from raftkit.sessions.batch.plan.extra_runs import (
     CrashRun,
+    ExtraRun,
     FirstRun,
-    FurtherRun,
     HarshRun,
     NoCrashRun,
     Patience,
@@ -35,14 +35,14 @@ from raftkit.sessions.batch.plan.work_ledger import HANG, WorkDone, finding_keys
 from raftkit.sessions.batch.record.checked_run import CheckedRun
 
 SLOWER, LATER_NS = 2, 20 * SECOND
-"""A further run counts as stuck when it has taken so many times as long as the plain one, and this much more."""
+"""An extra run counts as stuck when it has taken so many times as long as the plain one, and this much more."""
 FIRST_UNCHECKED_NUMBER = MOST_RUNS + 1
-"""A further run's seed comes from its number. The lower numbers are for checks, so that these get other slow places."""
+"""An extra run's seed comes from its number. The lower numbers are for checks, so that these get other slow places."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class GotestFollowUps:
-    """The further runs of one test and one seed.
+    """The extra runs of one test and one seed.
 
     Attributes:
         place: That of the seed among all of the batch, counted from 0.
@@ -61,8 +61,8 @@ class GotestFollowUps:
     gets_crash_run: bool
     gets_refused_votes: bool = False
 
-    def after(self, first: FirstRun, made: Sequence[CheckedRun]) -> Iterator[FurtherRun]:
-        """Yield the further runs. Those of the lab's own test follow only a pass."""
+    def after(self, first: FirstRun, made: Sequence[CheckedRun]) -> Iterator[ExtraRun]:
+        """Yield the extra runs. Those of the lab's own test follow only a pass."""
         if first.has_passed:
             for kind in RUN_KINDS:
                 if self._is_possible(kind, first):
@@ -79,7 +79,7 @@ class GotestFollowUps:
             return False
         return first.has_restarts or not kind.needs_restarts
 
-    def _runs_of(self, kind: RunKind, first: FirstRun, made: Sequence[CheckedRun]) -> Iterator[FurtherRun]:
+    def _runs_of(self, kind: RunKind, first: FirstRun, made: Sequence[CheckedRun]) -> Iterator[ExtraRun]:
         cost = self._expected_cost(kind, first)
         price = cost * self._penalty_of(kind)
         due_with_this_seed = self._runs_due_through(self.place, kind, first, price)
@@ -153,9 +153,7 @@ class GotestFollowUps:
         """Whoever names few tests suspects them. Many tests share the early checks that those few would get."""
         return FEW_TESTS / max(self.tests, FEW_TESTS)
 
-    def _plan_run(
-        self, kind: RunKind, number: int, first: FirstRun, made: Sequence[CheckedRun]
-    ) -> FurtherRun:
+    def _plan_run(self, kind: RunKind, number: int, first: FirstRun, made: Sequence[CheckedRun]) -> ExtraRun:
         if kind.condition is None:
             return TappedCheck(self.seed, self.mode.condition, turn=kind.name)
         is_hang_known = self.earlier.has_hang or any(

@@ -1,4 +1,4 @@
-"""Chooses all runs of a batch: the first run of each test and seed, and the further runs that follow it.
+"""Chooses all runs of a batch: the first run of each test and seed, and the extra runs that follow it.
 
 All tests run with one seed before the next begins, because the total limit lets a result wait for the earlier tests
 of its seed. A Dask worker gets a whole chunk at once, so a chunk is large enough to hide the cost of sending it, and
@@ -17,7 +17,7 @@ from itertools import chain, groupby, repeat
 from typing import NamedTuple
 
 from raftkit.sessions.batch.plan.extra_run_budget import REFUSED_VOTES_PLACE, is_crash_run_due
-from raftkit.sessions.batch.plan.further_runs import FollowUps
+from raftkit.sessions.batch.plan.extra_runs import FollowUps
 from raftkit.sessions.batch.plan.gotest_follow_ups import GotestFollowUps
 from raftkit.sessions.batch.plan.second_runs import EARLY_SEEDS, StressFollowUps, has_checks
 from raftkit.sessions.batch.plan.seeds import DoneSeeds
@@ -44,7 +44,7 @@ class PlannedRun(NamedTuple):
         version: The place of the implementation.
         test: The place of the test.
         salt: Which neighbour of the seed; 0 for the seed itself.
-        follow_ups: The further runs of this seed, if the batch has any.
+        follow_ups: The extra runs of this seed, if the batch has any.
     """
 
     version: int
@@ -57,8 +57,8 @@ class PlannedRun(NamedTuple):
 Chunk = list[PlannedRun]
 
 
-def has_further_runs(spec: BatchSpec) -> bool:
-    """Whether some seeds of a batch are followed by further runs. That is the case for ``gotest`` with many seeds."""
+def has_extra_runs(spec: BatchSpec) -> bool:
+    """Whether some seeds of a batch are followed by extra runs. That is the case for ``gotest`` with many seeds."""
     is_comparison = len(spec.versions) > 1
     if is_comparison or spec.is_perf or not has_checks(spec.mode):
         return False
@@ -125,7 +125,7 @@ class Planner:
     @cached_property
     def _has_rounds(self) -> bool:
         spec = self._spec
-        return spec.is_gotest and has_further_runs(spec)
+        return spec.is_gotest and has_extra_runs(spec)
 
     def position(self, test: str, seed: int) -> tuple[int, int]:
         """Return where a report lists a run: by its seed, and then in the order of the tests."""
@@ -205,9 +205,9 @@ class Planner:
             yield chunk
 
     def _follow_ups(self, run: PlannedRun) -> FollowUps | None:
-        """Choose the further runs of one test and seed."""
+        """Choose the extra runs of one test and seed."""
         spec = self._spec
-        if not has_further_runs(spec):
+        if not has_extra_runs(spec):
             return None
         test = spec.tests[run.test].name
         place = max(0, self._index_of(test, run.seed))  # a pinned seed is checked as the first seed is

@@ -45,8 +45,8 @@ class WorkDone:
     """The sums of some seeds of one test.
 
     Attributes:
-        work: That of the further runs, by the name of their turn; ``runs`` counts them in the same way.
-        findings: How many further runs have shown exactly these findings, by their turn and the findings.
+        work: That of the extra runs, by the name of their turn; ``runs`` counts them in the same way.
+        findings: How many extra runs have shown exactly these findings, by their turn and the findings.
         has_hang: Whether a run has been shown to hang.
     """
 

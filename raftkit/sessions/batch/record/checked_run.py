@@ -1,5 +1,5 @@
-"""The record of a further run, also of one that only the tester has judged; see
-``raftkit/sessions/batch/plan/further_runs.py``."""
+"""The record of an extra run, also of one that only the tester has judged; see
+``raftkit/sessions/batch/plan/extra_runs.py``."""
 
 import msgspec
 

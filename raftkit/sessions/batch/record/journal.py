@@ -1,4 +1,4 @@
-"""A journal of many runs: one line of JSON for each, appended as soon as it and its further runs have ended.
+"""A journal of many runs: one line of JSON for each, appended as soon as it and its extra runs have ended.
 
 It is the only record, and a command that was killed resumes from it. The reader skips a line that the kill has cut
 off, so that run is made again.
@@ -23,7 +23,7 @@ from raftkit.model import (
     skipped_checks_of,
 )
 from raftkit.runner.explaining.failure_signature import FailureSignature
-from raftkit.sessions.batch.plan.further_runs import FirstRun
+from raftkit.sessions.batch.plan.extra_runs import FirstRun
 from raftkit.sessions.batch.plan.spec import BatchSpec
 from raftkit.sessions.batch.record.checked_run import CheckedRun
 from raftkit.sessions.batch.tally.slowest_agreement import SlowAgreement
@@ -48,7 +48,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         not_judged: What its oracles could not see.
         remarks: What they noticed that does not fail the test.
         is_excused: As in ``Result``, like ``inference``, ``side_failure``, ``app_variables`` and ``warnings``.
-        checks: The further runs that a gotest batch has made of its seed.
+        checks: The extra runs that a gotest batch has made of its seed.
         first_run: In a gotest batch, what its later rounds are planned by.
         result: The whole result of a Go package's own test, because ``--json`` lists these, also after ``--resume``.
     """
@@ -99,7 +99,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     @property
     def skipped_checks(self) -> frozenset[str]:
-        """The checks that were skipped in this run, or in one of its further runs."""
+        """The checks that were skipped in this run, or in one of its extra runs."""
         names = skipped_checks_of(self.not_judged, self.remarks, self.warnings)
         if self.result is not None:
             # In gotest, the oracles first see a failure in the run that explains it, which updates only the result.

@@ -93,7 +93,7 @@ class Tally:
         self.remarks.add(entry.remarks)
         for check in entry.checks:
             if check.remark is not None:
-                self.remarks.add_further(check.remark)
+                self.remarks.add_extra_run(check.remark)
         if entry.broke is None:
             return None
         if entry.has_failed:

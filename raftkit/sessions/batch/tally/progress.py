@@ -28,7 +28,7 @@ from raftkit.report.screen.terminal import is_silenced
 from raftkit.runner.repeating.one_version import SourceChanged
 from raftkit.runner.request import GO_TEST_REMARKS
 from raftkit.sessions.batch.plan.extra_run_budget import LATER_GOTEST_WORK
-from raftkit.sessions.batch.plan.planner import Planner, has_further_runs
+from raftkit.sessions.batch.plan.planner import Planner, has_extra_runs
 from raftkit.sessions.batch.plan.second_runs import EARLY_SEEDS, LATER_WORK
 from raftkit.sessions.batch.plan.spec import BatchSpec
 from raftkit.sessions.batch.record.journal import Entry, earlier_runs
@@ -58,7 +58,7 @@ class RunProgress:
         self.neighbours = Tally(())
         """Runs of seeds' neighbours, of all versions."""
         self.findings = Findings(folder, spec)
-        self._has_checks = has_further_runs(spec)
+        self._has_checks = has_extra_runs(spec)
         self.excused_complaints: dict[str, str] = {}
         """By test, the first complaint that ``--harsh`` has excused."""
         self.nearest_miss: Entry | None = None
@@ -80,7 +80,7 @@ class RunProgress:
         self.warnings: list[str] = []
         self.run_warnings = RunWarnings()
         self.is_stopping = False
-        """Whether no further run begins."""
+        """Whether no extra run begins."""
         self.before = 0
         """Runs that were done when this session began."""
         self.session_events = 0

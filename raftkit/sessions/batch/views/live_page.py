@@ -86,7 +86,7 @@ class PageProgress:
     Attributes:
         total: How many runs there will be; None if unknown.
         seconds_left: At this pace; None if unknown.
-        checked: The further runs of a gotest batch, in which the ``findings`` were made.
+        checked: The extra runs of a gotest batch, in which the ``findings`` were made.
         pace: A sentence with the time so far, and the speed.
         verdict: The first word of the last line in the terminal; empty until the end.
         folder: Where the results are; None if they are not kept. Every state has it, since a tab may miss the last.

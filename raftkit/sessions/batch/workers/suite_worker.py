@@ -16,7 +16,7 @@ from raftkit.runner.explaining.examining_limits import can_be_checked, why_not_c
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.repeating.recipe import SUITE_COPY
 from raftkit.runner.request import RunRequest
-from raftkit.sessions.batch.plan.further_runs import FirstRun, SuiteCheck
+from raftkit.sessions.batch.plan.extra_runs import FirstRun, SuiteCheck
 from raftkit.sessions.batch.record.checked_run import CheckedRun
 from raftkit.sessions.batch.record.run_folder import remove_run_folder, suite_of
 from raftkit.sessions.batch.workers.task import BatchTask, TaskOutcome
@@ -56,8 +56,8 @@ class SuiteWorker:
         checks: list[CheckedRun] = []
         if task.follow_ups is not None:
             first = FirstRun(has_passed=can_be_checked(result), events=result.counted_events)
-            for further_run in task.follow_ups.after(first, checks):
-                assert isinstance(further_run, SuiteCheck)
+            for extra_run in task.follow_ups.after(first, checks):
+                assert isinstance(extra_run, SuiteCheck)
                 checks.append(self.check(request, result))
         if not task.keeps_trace(result.verdict):
             remove_run_folder(task.folder)

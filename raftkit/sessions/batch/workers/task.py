@@ -8,7 +8,7 @@ from raftkit.errors import Refusal
 from raftkit.model import Limits, Result, RunMode, Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.purpose import ForFinding, ForVerdict
-from raftkit.sessions.batch.plan.further_runs import FirstRun, FollowUps
+from raftkit.sessions.batch.plan.extra_runs import FirstRun, FollowUps
 from raftkit.sessions.batch.plan.spec import BatchSpec, PlannedTest
 from raftkit.sessions.batch.record.checked_run import CheckedRun
 from raftkit.sessions.batch.tally.slowest_agreement import SlowAgreement
@@ -65,7 +65,7 @@ class BatchTask(RunTask, frozen=True, kw_only=True):
     Attributes:
         version: The place of the implementation among those of the batch.
         salt: Which neighbour of the seed; 0 for the seed itself.
-        follow_ups: The further runs that the planner has chosen for this seed, if any.
+        follow_ups: The extra runs that the planner has chosen for this seed, if any.
     """
 
     version: int = 0
@@ -119,7 +119,7 @@ class TaskOutcome(OutcomeNotes, Generic[TaskT], frozen=True, kw_only=True):
         is_lost: Whether Dask workers died repeatedly while they had only this task.
         broke: What groups a failure with others, if the worker knows more about that than the result says.
         printed: What the test has printed, if that is to be shown.
-        checks: What the further runs of its seed have shown.
+        checks: What the extra runs of its seed have shown.
     """
 
     task: TaskT

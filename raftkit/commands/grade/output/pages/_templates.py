@@ -42,7 +42,7 @@ def first_rows(record: ReportedResult) -> Sequence[tuple[str, str]]:
     )
 
 
-def further_rows(record: ReportedResult) -> Sequence[tuple[str, str]]:
+def extra_run_rows(record: ReportedResult) -> Sequence[tuple[str, str]]:
     """Return the rest of the evidence."""
     failure, told, first = record.failure, record.failure.explanation, first_rows(record)
     rows = _filled(
@@ -112,7 +112,7 @@ def _environment() -> Environment:
         "moments": moments,
         "points": points,
         "first_rows": first_rows,
-        "further_rows": further_rows,
+        "further_rows": extra_run_rows,
         "in_words": refusal_in_words,
     }
     return environment

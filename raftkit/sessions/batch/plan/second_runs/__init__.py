@@ -1,7 +1,7 @@
 """Chooses which runs are made again: passing ones to check them, and failures and findings to explain them.
 
 A second run is instrumented, and costs several plain ones. The commands only describe their runs, and make those that
-are chosen here. A gotest batch has further runs of its own, which ``planner.py`` chooses.
+are chosen here. A gotest batch has extra runs of its own, which ``planner.py`` chooses.
 
 ``docs/reference/findings.md`` states some of the numbers, and must follow a change.
 """

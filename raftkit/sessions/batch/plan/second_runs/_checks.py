@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from random import Random
 
 from raftkit.model import Clock, OracleSet, Result, RunMode
-from raftkit.sessions.batch.plan.further_runs import FirstRun, SuiteCheck
+from raftkit.sessions.batch.plan.extra_runs import FirstRun, SuiteCheck
 from raftkit.sessions.batch.record.checked_run import CheckedRun
 
 EARLY_SEEDS = 10
@@ -30,7 +30,7 @@ FIRST_CHECKED = 4
 ADVANCE_EVENTS = 500
 """What the early seeds may check besides. That buys many runs of a cheap test, and none of a costly one."""
 MOST_IN_ADVANCE = 2
-"""Further runs would show little that is new."""
+"""Extra runs would show little that is new."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

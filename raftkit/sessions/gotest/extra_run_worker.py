@@ -1,4 +1,4 @@
-"""Makes the first run of a seed, and then the further runs that its task names. What fails in those is a finding."""
+"""Makes the first run of a seed, and then the extra runs that its task names. What fails in those is a finding."""
 
 import time
 from collections.abc import Iterator
@@ -21,9 +21,9 @@ from raftkit.runner.gotest.work import work_of_check, work_of_process
 from raftkit.runner.purpose import ForVariation
 from raftkit.runner.repeating.one_version import SourceChanged
 from raftkit.sessions.batch.plan.crash_tests import REFUSED_VOTES
-from raftkit.sessions.batch.plan.further_runs import (
+from raftkit.sessions.batch.plan.extra_runs import (
     CrashRun,
-    FurtherRun,
+    ExtraRun,
     HarshRun,
     NoCrashRun,
     Patience,
@@ -37,7 +37,7 @@ from raftkit.sessions.gotest.worker import GoTestWorker, record_of_check
 
 
 @dataclass(frozen=True)
-class FurtherRunWorker:
+class ExtraRunWorker:
     """The ``TaskWorker`` of ``raftkit gotest``. It chooses nothing: each task brings its follow-ups.
 
     Attributes:
@@ -63,29 +63,29 @@ class FurtherRunWorker:
         checks = list(outcome.checks)
         if task.follow_ups is not None and outcome.first_run is not None:
             # The generator reads `checks` as it grows, and so leaves out runs if the earlier ones were costly.
-            for further_run in task.follow_ups.after(outcome.first_run, checks):
+            for extra_run in task.follow_ups.after(outcome.first_run, checks):
                 try:
-                    checks += self._make_further(task, further_run)
+                    checks += self._make_extra_run(task, extra_run)
                 except SourceChanged as change:
-                    checks.append(_not_made(further_run, change))  # the program is built, so the tests go on
+                    checks.append(_not_made(extra_run, change))  # the program is built, so the tests go on
         # This comes last, because any check may have had to learn the names in the lab's messages.
         result = replace(outcome.result, side_failure=self.tests.checker(task.mode).find_side_failure())
         return msgspec.structs.replace(outcome, result=result, checks=tuple(checks))
 
-    def _make_further(self, task: BatchTask, further_run: FurtherRun) -> Iterator[CheckedRun]:
-        match further_run:
+    def _make_extra_run(self, task: BatchTask, extra_run: ExtraRun) -> Iterator[CheckedRun]:
+        match extra_run:
             case TappedCheck():
-                yield self._check(task, further_run)
+                yield self._check(task, extra_run)
             case HarshRun():
-                yield self._harsh_run(task, further_run)
+                yield self._harsh_run(task, extra_run)
             case CrashRun():
-                yield from self._suite_runs.check(further_run, task.limits, task.mode)
+                yield from self._suite_runs.check(extra_run, task.limits, task.mode)
             case NoCrashRun(reason):
                 yield left_out(reason)
             case RefusedVotesRun() if not uses_raft(self.tests.package):
                 pass  # such as MapReduce: nobody expects its elections to be tested
             case RefusedVotesRun():
-                yield self._suite_runs.check_refused_votes(further_run, task.limits, task.mode)
+                yield self._suite_runs.check_refused_votes(extra_run, task.limits, task.mode)
 
     def _check(self, task: BatchTask, check: TappedCheck) -> CheckedRun:
         """Make a run as ``--oracles all`` would."""
@@ -107,10 +107,10 @@ class FurtherRunWorker:
         return self._make_and_measure(task, harsh_run, mode, ForVariation())
 
     def _make_and_measure(
-        self, task: BatchTask, further_run: TappedCheck | HarshRun, mode: RunMode, purpose: GoTestPurpose
+        self, task: BatchTask, extra_run: TappedCheck | HarshRun, mode: RunMode, purpose: GoTestPurpose
     ) -> CheckedRun:
         """Return the record of the deciding run, with its finding and all that it has cost."""
-        began, seed = time.monotonic(), further_run.seed
+        began, seed = time.monotonic(), extra_run.seed
         processes: list[GoTestRun] = []
         with self.tests.runs_of(task, seed, mode, purpose) as runs:
 
@@ -119,9 +119,9 @@ class FurtherRunWorker:
                 return processes[-1]
 
             counted_runs = replace(runs, run_program=run_and_count)
-            run = self._decide_with_patience(counted_runs, further_run.patience)
+            run = self._decide_with_patience(counted_runs, extra_run.patience)
         work = sum(map(work_of_process, processes)) + work_of_check(run)
-        if isinstance(further_run, HarshRun):
+        if isinstance(extra_run, HarshRun):
             record = CheckedRun(seed=seed, has_pauses=True, condition=mode.named_condition, has_oracles=False)
         else:
             other_seed = None if seed == task.seed else seed
@@ -129,8 +129,8 @@ class FurtherRunWorker:
         return msgspec.structs.replace(
             record,
             broke=finding_beside_steps(run),
-            turn=further_run.turn,
-            work=work if further_run.turn else 0,  # only a turn has to pay for its work
+            turn=extra_run.turn,
+            work=work if extra_run.turn else 0,  # only a turn has to pay for its work
             wall_seconds=round(time.monotonic() - began, 6),
         )
 
@@ -163,8 +163,8 @@ class FurtherRunWorker:
         return SuiteRuns(self.tests.package, self.tests.should_stop)
 
 
-def _not_made(further_run: FurtherRun, change: SourceChanged) -> CheckedRun:
-    match further_run:
+def _not_made(extra_run: ExtraRun, change: SourceChanged) -> CheckedRun:
+    match extra_run:
         case CrashRun():
             return left_out(str(change))
         case RefusedVotesRun():
@@ -184,7 +184,7 @@ def _without_findings(run: GoTestRun) -> GoTestRun:
 
 
 def finding_beside_steps(run: GoTestRun) -> FailureSignature | None:
-    """Return what a further run has shown beside its wrong steps.
+    """Return what an extra run has shown beside its wrong steps.
 
     After a wrong step, a complaint or a panic is most likely its harm: a follower has deleted an entry, and then
     rightly refuses the next ones. An oracle's objection stays, and joins the step's finding if it has the same line.

@@ -79,7 +79,7 @@ class RefusedVotesRun:
     seed: int
 
 
-FurtherRun = SuiteCheck | TappedCheck | HarshRun | CrashRun | NoCrashRun | RefusedVotesRun
+ExtraRun = SuiteCheck | TappedCheck | HarshRun | CrashRun | NoCrashRun | RefusedVotesRun
 
 
 class FirstRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -106,11 +106,11 @@ class FollowUps(Protocol):
     ``after`` yields one run at a time. The worker appends each outcome to ``made``, before it takes the next run.
     """
 
-    def after(self, first: FirstRun, made: Sequence[CheckedRun]) -> Iterator[FurtherRun]: ...
+    def after(self, first: FirstRun, made: Sequence[CheckedRun]) -> Iterator[ExtraRun]: ...
 
 
 def other_seed(seed: int, number: int) -> int:
-    """Return one of the seeds for the further runs of a seed. Number 0 is that seed itself.
+    """Return one of the seeds for the extra runs of a seed. Number 0 is that seed itself.
 
     A seed has one set of slow places, so the others take seeds that the batch will not reach.
     """
