@@ -7,7 +7,7 @@ their results is the cause and which a hint, and keeps them from changing the fa
 - ``unwritten.py`` knows what every Raft does, and so finds a function that is not written yet.
 - ``files/`` and ``slow_timers.py`` prove a cause by repeating the run with one difference.
 - ``go_source.py`` finds three mistakes in the text of a Go lab.
-- ``instrumented/`` finds the wrong step and its line in a run that has recorded the servers' statements and fields.
+- ``instrumented/`` finds the violation and its line in a run that has recorded the servers' statements and fields.
 - ``wording/`` puts a single event into words, here and in all views of a trace.
 
 Programs and long runs cannot be recorded, and few invariants hold while members change. A new cause for a Raft with

@@ -1,4 +1,4 @@
-"""For each kind of failure: which finders are asked for its cause, and which wrong steps can have led to it."""
+"""For each kind of failure: which finders are asked for its cause, and which violations can have led to it."""
 
 from dataclasses import replace
 from itertools import islice
@@ -141,7 +141,7 @@ HARMS = {
     "ReadNotServed": Harm(0),
     "ReadNeverEnds": Harm.THREADS,
 }
-"""Which wrong steps of an instrumented run can lead to a kind, where its traits do not tell."""
+"""Which violations of an instrumented run can lead to a kind, where its traits do not tell."""
 
 
 _CONVICTING = Trait.SAFETY | Trait.AT_EVENT | Trait.OWN_STEP | Trait.RAISED
@@ -154,7 +154,7 @@ _PLAIN_FACTS = (
 
 
 def harm_of(failure: Failure) -> Harm:
-    """Return which sorts of wrong steps can have led to a failure. A wrong vote, for one, cannot explain a flood."""
+    """Return which sorts of violations can have led to a failure. A wrong vote, for one, cannot explain a flood."""
     kind, rule = failure.kind, rule_of(failure.kind)
     if kind in HARMS:
         return HARMS[kind]

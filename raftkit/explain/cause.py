@@ -99,7 +99,7 @@ class Cause:
         servers: The servers that it is about, the one to look at first; none if it is about all of them.
         text: Which server did what, and when.
         advice: The rule that its step has broken, as an action. It is never a repair that is guessed from a symptom.
-        step: The wrong step, if a single event is one.
+        step: The violation, if a single event is one.
         proofs: The other events that the text rests on.
         absences: What the text says did not happen.
         rule: The rule that was broken; None if it is that of the check. Then the check's story is shown, too.
@@ -107,7 +107,7 @@ class Cause:
         wrong_field: If the step is a request with a wrong field: a sentence that says only what the request holds.
         thread: The thread that did it, with its stack.
         is_bare: Whether the text names only the server and the moment of the step.
-        step_ns: The time of a wrong step that is no event. Then ``step`` is the event before it.
+        step_ns: The time of a violation that is no event. Then ``step`` is the event before it.
         with_crash: The excerpt of the failure's crash, with the line of ``code`` in it. A hint shows this instead.
         place: Where in a recording the lines of ``code`` have run.
         fields: The changes of fields that are a part of it. Without any, the usual facts are chosen.
@@ -217,7 +217,7 @@ Finder = Callable[[FailureContext], Iterator[Cause]]
 
 
 class Suspect(NamedTuple):
-    """An event that may have led to a wrong step."""
+    """An event that may have led to a violation."""
 
     event: Event
     text: str
@@ -226,7 +226,7 @@ class Suspect(NamedTuple):
 def with_suspects(
     name: str, step: Event, text: str, suspects: Iterable[Suspect], advice: str, proofs: Sequence[Event]
 ) -> Cause:
-    """Return the cause for a wrong step that several events can have led to. All are named, and none is preferred."""
+    """Return the cause for a violation that several events can have led to. All are named, and none is preferred."""
     server = server_of(step)
     assert server is not None
     suspects = sorted(suspects, key=lambda each: each.event.at_ns)

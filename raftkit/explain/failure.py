@@ -16,7 +16,7 @@ from raftkit.explain.go_words import result_in_go
 from raftkit.explain.server_names import with_clerks
 from raftkit.explain.slow_timers import slow_timers
 from raftkit.explain.story import cause_in_trace, follows_service
-from raftkit.model import NO_STATEMENT, WRONG_STEP, Failure, Result, Verdict
+from raftkit.model import INVARIANT_VIOLATION, NO_STATEMENT, Failure, Result, Verdict
 from raftkit.trace import Event
 from raftkit.trace.run_history import RunHistory
 
@@ -79,7 +79,7 @@ def explain(
 
 def _unseen(recorded: "History", failure: Failure) -> str:
     """Say why an instrumented run has found no line."""
-    if not recorded.recording.is_complete and failure.kind != WRONG_STEP:
+    if not recorded.recording.is_complete and failure.kind != INVARIANT_VIOLATION:
         return "the recording reached its size limit before the failure, so later statements are unknown"
     if recorded.trace.starts and not recorded.layout.reads_log:
         if recorded.trace.is_app:
@@ -93,7 +93,7 @@ def _unseen(recorded: "History", failure: Failure) -> str:
 def _explained(run: FailedRun) -> Result:
     """Ask the finders in their order, until one has a final cause."""
     facts = run.failure
-    if facts.kind == WRONG_STEP:
+    if facts.kind == INVARIANT_VIOLATION:
         return replace(run.result, failure=_with_line_of_step(run))
     if facts.explanation is None and follows_service(facts):
         size = run.history.size
@@ -128,7 +128,7 @@ def _explained(run: FailedRun) -> Result:
 
 def _with_line_of_step(run: FailedRun) -> Failure:
     """Explain what a check of fields has found. The run has passed, so no finder has anything to look for."""
-    from raftkit.explain.wrong_steps import find_step_again  # only such a failure needs the rules
+    from raftkit.explain.violations import find_step_again  # only such a failure needs the rules
 
     failure = replace(run.failure, explanation=None)
     if run.recorded is None or (cause := find_step_again(failure, run.recorded)) is None:

@@ -27,7 +27,7 @@ LIKELY_PAUSES = 5
 SIMILAR_PERCENTS, SHORT_PERCENTS = (105, 95, 115), (0, 1, 2)
 """A change by a twentieth mostly ends a coincidence, and leaves a gap open."""
 AT_ONCE_NS = 30 * MS
-"""A wrong step mostly shows in the next message. The trace of a panic ends at the last event before it."""
+"""A violation mostly shows in the next message. The trace of a panic ends at the last event before it."""
 LONGEST_SITE = 80
 _WAITING_FOR_WORK = (PlaceKind.RECEIVE, PlaceKind.SELECT, PlaceKind.WAKE)
 
@@ -61,7 +61,7 @@ class _Search:
     def __init__(self, failure: Failure, history: RunHistory, repeat: Repeat, most_repeats: int) -> None:
         self._failure, self._history = failure, history
         self._repeat, self._most_repeats = repeat, most_repeats
-        self._wrong_step = _proved_step(failure)
+        self._violation = _proved_step(failure)
         self._fails_with: dict[LastPause, bool] = {}
         self.sites: dict[Held, str] = {}
 
@@ -93,7 +93,7 @@ class _Search:
         Such are those of another server than the one that went wrong, and for a broken rule of safety, those during
         which the whole server stood still.
         """
-        step = self._wrong_step
+        step = self._violation
         if step and (pause.server != step.server or pause.at_ns > step.at_ns + AT_ONCE_NS):
             return False
         if step and _is_bystander(pause, step):
@@ -109,8 +109,8 @@ class _Search:
         return self._distance_ns(pause) <= AT_ONCE_NS
 
     def _distance_ns(self, pause: Held) -> int:
-        """From the end of a pause to the wrong step. A deadlock, for one, is noticed only ten seconds after that."""
-        return abs(pause.until_ns - (self._wrong_step.at_ns if self._wrong_step else self._history.end_ns))
+        """From the end of a pause to the violation. A deadlock, for one, is noticed only ten seconds after that."""
+        return abs(pause.until_ns - (self._violation.at_ns if self._violation else self._history.end_ns))
 
     def _likelihood(self, pause: Held) -> tuple[int, int]:
         """The usual bug: a thread is held in a gap, its server saves a change, and the thread goes on and does harm."""
@@ -147,7 +147,7 @@ def _proved_step(failure: Failure) -> CodeMoment | None:
 
 
 def _is_bystander(pause: Held, step: CodeMoment) -> bool:
-    """Whether a thread was held while it waited for work, and has not gone on from there to the wrong step.
+    """Whether a thread was held while it waited for work, and has not gone on from there to the violation.
 
     An applier that gets its tick late only changes when the test goes on. It has no part in a handler's cut of the log.
     """
@@ -157,7 +157,7 @@ def _is_bystander(pause: Held, step: CodeMoment) -> bool:
 
 
 def _sort_of(failure: Failure) -> str:
-    """One wrong step can break several rules of safety, and chance decides which check sees it first."""
+    """One violation can break several rules of safety, and chance decides which check sees it first."""
     return "safety" if has_trait(failure.kind, Trait.SAFETY) else failure.kind
 
 

@@ -4,6 +4,6 @@ For example, a follower that clears ``votedFor`` at each heartbeat sends no wron
 that term asks it. Its fields show the mistake in every run.
 
 ``recording/`` turns what a world has recorded into the servers' true states. Each of the ``rules/`` reads those, and
-yields wrong steps, and ``witnesses/`` confirms those that are only suspicions. There are two users: ``check.py`` is for
-runs that pass, and the explainer asks which wrong step has led to a failure.
+yields violations, and ``witnesses/`` confirms those that are only suspicions. There are two users: ``check.py`` is for
+runs that pass, and the explainer asks which violation has led to a failure.
 """

@@ -1,4 +1,4 @@
-"""One row for each kind of wrong step: what it can break, the rule, what decides it, its few words, and what to do."""
+"""One row for each kind of violation: what it can break, the rule, what decides it, its few words, and what to do."""
 
 from enum import Enum
 
@@ -19,7 +19,7 @@ _TERM, _VOTE, _MATCH = (Field.TERM,), (Field.VOTE,), (Field.MATCH,)
 
 
 class Breach(Enum):
-    """A kind of wrong step. Its name, in lowercase, is the ``cause`` of an explanation.
+    """A kind of violation. Its name, in lowercase, is the ``cause`` of an explanation.
 
     Attributes:
         inputs: What the rule decides by. If only one condition on the way to the step depends on it, that condition

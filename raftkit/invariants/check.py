@@ -21,8 +21,8 @@ from raftkit.invariants.recording.records import Recording
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import Certainty, Invariant, RunSort
 from raftkit.invariants.rules import INVARIANTS
+from raftkit.invariants.violation import Violation
 from raftkit.invariants.witnesses import Witnesses, is_suspicion
-from raftkit.invariants.wrong_step import WrongStep
 from raftkit.model import STATE_INVARIANTS, DroppedViolation, Failure
 from raftkit.support.text import listed
 from raftkit.trace import Event
@@ -50,14 +50,14 @@ class FieldCheck:
     """What the fields of one run show.
 
     Attributes:
-        steps: At most one wrong step of each kind. Confirmed ones come first, and then the earliest.
+        steps: At most one violation of each kind. Confirmed ones come first, and then the earliest.
         left_out: Why some rules could not judge the run, as a clause; mostly empty.
         rules: The names of those that have judged it.
         has_skipped: Whether a rule that applies to this run has not judged all of it.
         suspicions: One for each reason why an apparent violation was not reported.
     """
 
-    steps: tuple[WrongStep, ...]
+    steps: tuple[Violation, ...]
     left_out: str
     rules: tuple[str, ...]
     has_skipped: bool
@@ -68,18 +68,18 @@ def check_fields(recording: Recording, events: Sequence[Event], copies: Copies |
     """Check a run, also one below a service. The recording needs no statements."""
     history = History(recording, RunHistory(events))
     judge = _Judge(history, copies)
-    found = [(wrong, rule) for rule in CHECKED_RULES for wrong in judge.first_steps(rule)]
+    found = [(violation, rule) for rule in CHECKED_RULES for violation in judge.first_steps(rule)]
     found.sort(key=lambda pair: pair[0].at.position)
-    # The first wrong step of the run counts, and those that cannot follow from it. The first confirmed one counts even
+    # The first violation of the run counts, and those that cannot follow from it. The first confirmed one counts even
     # if it may, because the exit code depends on it.
-    first_confirmed = next((wrong for wrong, _ in found if wrong.witness), None)
-    counted: list[WrongStep] = []
-    for wrong, rule in found:
-        if not counted or rule.certainty is Certainty.BY_ITSELF or wrong is first_confirmed:
-            counted.append(wrong)
-    by_kind: dict[str, WrongStep] = {}
-    for wrong in sorted(counted, key=lambda wrong: not wrong.witness):
-        by_kind.setdefault(wrong.name, wrong)
+    first_confirmed = next((violation for violation, _ in found if violation.witness), None)
+    counted: list[Violation] = []
+    for violation, rule in found:
+        if not counted or rule.certainty is Certainty.BY_ITSELF or violation is first_confirmed:
+            counted.append(violation)
+    by_kind: dict[str, Violation] = {}
+    for violation in sorted(counted, key=lambda violation: not violation.witness):
+        by_kind.setdefault(violation.name, violation)
     obstacles = set(judge.obstacles.values())
     return FieldCheck(
         steps=tuple(by_kind.values()),
@@ -105,26 +105,28 @@ class _Judge:
         self.obstacles: dict[Invariant, _Obstacle] = {}
         self.suspicions: set[DroppedViolation] = set()
 
-    def first_steps(self, rule: Invariant) -> list[WrongStep]:
+    def first_steps(self, rule: Invariant) -> list[Violation]:
         """Return the first step that is wrong under every reading which the run allows, and the first confirmed one."""
         if obstacle := rule.obstacle(self._history):
             self.obstacles[rule] = obstacle
             return []
         if doubted := [variable for variable in rule.needs if variable in self._doubts]:
             self.obstacles[rule] = doubted[0]  # the steps before the doubt still count
-        unconfirmed: list[WrongStep] = []
-        undecided: list[tuple[WrongStep, _Obstacle]] = []
-        for wrong in _suspects(self._history, rule):
-            if not wrong.is_borne_out(self._doubts):
-                undecided += [(wrong, variable) for variable in wrong.rests_on if variable in self._doubts]
-            elif convention := unconfirmed_convention(self._history, wrong):
-                undecided.append((wrong, convention))
-            elif witness := self._witnesses.proof_of_violation(wrong):
-                return [*unconfirmed[:1], replace(wrong, witness=witness)]
-            elif not is_suspicion(wrong) or self._witnesses.testimony(wrong):
-                unconfirmed.append(wrong)
-            elif not self._witnesses.has_cleared(wrong):
-                undecided.append((wrong, wrong.breach))
+        unconfirmed: list[Violation] = []
+        undecided: list[tuple[Violation, _Obstacle]] = []
+        for violation in _suspects(self._history, rule):
+            if not violation.is_borne_out(self._doubts):
+                undecided += [
+                    (violation, variable) for variable in violation.rests_on if variable in self._doubts
+                ]
+            elif convention := unconfirmed_convention(self._history, violation):
+                undecided.append((violation, convention))
+            elif witness := self._witnesses.proof_of_violation(violation):
+                return [*unconfirmed[:1], replace(violation, witness=witness)]
+            elif not is_suspicion(violation) or self._witnesses.testimony(violation):
+                unconfirmed.append(violation)
+            elif not self._witnesses.has_cleared(violation):
+                undecided.append((violation, violation.breach))
         if undecided and not unconfirmed:
             dropped, reason = undecided[0]
             self.obstacles.setdefault(rule, reason)
@@ -132,20 +134,24 @@ class _Judge:
         return unconfirmed[:1]
 
 
-def find_reported_step(history: History, failure: Failure) -> WrongStep | None:
+def find_reported_step(history: History, failure: Failure) -> Violation | None:
     """Return the step that a check has proved, in another recording of the same run."""
-    steps = (wrong for rule in CHECKED_RULES for wrong in _suspects(history, rule))
+    steps = (violation for rule in CHECKED_RULES for violation in _suspects(history, rule))
     sought = failure.variant, failure.any_evidence.rule_broken_ns
-    return next((wrong for wrong in steps if (wrong.name, wrong.step.place.at_ns) == sought), None)
+    return next(
+        (violation for violation in steps if (violation.name, violation.step.place.at_ns) == sought), None
+    )
 
 
-def _suspects(history: History, rule: Invariant) -> list[WrongStep]:
+def _suspects(history: History, rule: Invariant) -> list[Violation]:
     """Return the steps that no safe design takes, by the usual reading of fields and messages; the earliest first."""
     steps = () if rule.obstacle(history) else rule.by_usual_reading(history)
-    return sorted((wrong for wrong in steps if wrong.is_sure), key=lambda wrong: wrong.at.position)
+    return sorted(
+        (violation for violation in steps if violation.is_sure), key=lambda violation: violation.at.position
+    )
 
 
-def _to_find_out(dropped: WrongStep, reason: _Obstacle) -> str:
+def _to_find_out(dropped: Violation, reason: _Obstacle) -> str:
     """Return how the user can tell whether a step that is not reported is a bug."""
     if isinstance(reason, Convention):
         return reason.to_find_out

@@ -1,10 +1,10 @@
-"""The sorts of harm that a wrong step can do."""
+"""The sorts of harm that a violation can do."""
 
 from enum import Flag, auto
 
 
 class Harm(Flag):
-    """What a wrong step can break."""
+    """What a violation can break."""
 
     VOTES = auto()
     LOGS = auto()

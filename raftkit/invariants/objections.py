@@ -1,8 +1,8 @@
-"""On which conventions of messages each kind of wrong step rests; see ``raftkit/trace/conventions.py``."""
+"""On which conventions of messages each kind of violation rests; see ``raftkit/trace/conventions.py``."""
 
 from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import History
-from raftkit.invariants.wrong_step import WrongStep
+from raftkit.invariants.violation import Violation
 from raftkit.trace.conventions import Convention, Subject, is_confirmed
 
 _VOTE = (Convention.GRANT_IS_A_VOTE, Convention.SENDER_IS_CANDIDATE)
@@ -28,13 +28,13 @@ RESTS_ON: dict[Breach, tuple[Convention, ...]] = {
 """The other kinds compare only fields with each other, or with a server's own requests."""
 
 
-def unconfirmed_convention(history: History, wrong: WrongStep) -> Convention | None:
+def unconfirmed_convention(history: History, violation: Violation) -> Convention | None:
     """Return a convention on which a step rests, and which the run has not confirmed."""
-    conventions = RESTS_ON.get(wrong.breach)
+    conventions = RESTS_ON.get(violation.breach)
     if not conventions:
         return None
-    term = wrong.led_term
+    term = violation.led_term
     if term is None:
-        term = wrong.trial.promise.term if wrong.trial else wrong.step.place.state.term
-    subject = Subject((wrong.at.server,), term, wrong.entries.start if wrong.entries else None)
+        term = violation.trial.promise.term if violation.trial else violation.step.place.state.term
+    subject = Subject((violation.at.server,), term, violation.entries.start if violation.entries else None)
     return next((each for each in conventions if not is_confirmed(each, history.trace.reader, subject)), None)

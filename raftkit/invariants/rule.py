@@ -7,9 +7,9 @@ from enum import Enum, auto
 from raftkit.invariants.objections import unconfirmed_convention
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.variables import Field
-from raftkit.invariants.wrong_step import WrongStep
+from raftkit.invariants.violation import Violation
 
-Search = Callable[[History], Iterator[WrongStep]]
+Search = Callable[[History], Iterator[Violation]]
 
 
 class RunSort(Enum):
@@ -38,7 +38,7 @@ class Certainty(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Invariant:
-    """One rule. Call it with a history to get its wrong steps."""
+    """One rule. Call it with a history to get its violations."""
 
     search: Search
     needs: tuple[Field, ...]
@@ -63,14 +63,14 @@ class Invariant:
             return RunSort.SERVICE
         return next((variable for variable in self.needs if variable not in history.variables), None)
 
-    def __call__(self, history: History) -> Iterator[WrongStep]:
+    def __call__(self, history: History) -> Iterator[Violation]:
         """Yield the steps that are wrong under every reading of the messages that the run allows."""
         return (
             wrong for wrong in self.by_usual_reading(history) if not unconfirmed_convention(history, wrong)
         )
 
-    def by_usual_reading(self, history: History) -> Iterator[WrongStep]:
-        """Yield the wrong steps. A server with a new disk is not judged, because it has rightly forgotten all."""
+    def by_usual_reading(self, history: History) -> Iterator[Violation]:
+        """Yield the violations. A server with a new disk is not judged, because it has rightly forgotten all."""
         for wrong in self.search(history):
             if not any(wipe < wrong.at.line for wipe in history.trace.wipes(wrong.at.server)):
                 may_be_safe = wrong.may_be_safe or self.certainty is Certainty.HINT

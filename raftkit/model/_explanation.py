@@ -139,10 +139,10 @@ class Explanation:
         broken_by: Which server broke it at which moment, as far as the trace shows that.
         moments: How it came about: of all that could have had an influence, what decided.
         evidence: Lines of the trace by which the failure shows; what could have influenced these could have led to it.
-        cause_line: The line of the trace at which the wrong step was taken; 0 where that is not known.
-        cause_ns: The time of a wrong step that is no event of the trace. Then ``cause_line`` is the event before it.
+        cause_line: The line of the trace at which the violation was taken; 0 where that is not known.
+        cause_ns: The time of a violation that is no event of the trace. Then ``cause_line`` is the event before it.
         key_lines: Lines of the few events that tell it in short, that of the cause always among them.
-        copy_reply: The wrong step, where only a copy of a server took it. Then ``cause_line`` is the event from which
+        copy_reply: The violation, where only a copy of a server took it. Then ``cause_line`` is the event from which
             the copy was made.
         bare_cause: The server and the moment, where ``broken_by`` says no more than these.
         cause: A short name for the kind of cause, such as ``voted_twice``. Failures are grouped by it. It is empty if
@@ -150,12 +150,12 @@ class Explanation:
         servers: The servers that the cause is about, the one to look at first; none if it is about the whole cluster.
         call: Above Raft, the call that failed.
         waits: The threads that were stuck at the end. Above Raft, those that bear on that call, its handler first.
-        also_seen: A sentence for each other kind of wrong step in the run. They are not known to lead to this failure.
+        also_seen: A sentence for each other kind of violation in the run. They are not known to lead to this failure.
         hints: Those of these sentences that are only suspicions of an invariant. Only the full report has them.
         findings: The other mistakes of the run, each with its line. No chain leads to them from the failure.
         unrelated: The first of the findings. Only the JSON reports have it, for programs that read just one.
         clock_factor: The ``--clock-factor`` with which the test gets further; 0 unless the timers are too slow.
-        is_final: Whether each wrong step that an instrumented run could find would only follow from this cause.
+        is_final: Whether each violation that an instrumented run could find would only follow from this cause.
         is_proved: False if ``cause`` and ``broken_by`` are concluded from a pattern, such as a long silence. A report
             calls that a hint. It is None without a cause, or if that was not recorded.
         added_hint: A hint beside a proved cause, such as a check that went stale; mostly empty.
@@ -230,7 +230,7 @@ class CodeBasis(StrEnum):
     CRASH = "crash"  # the code stopped there; the bug may be elsewhere
     WAIT = "wait"  # the thread that should act waits there; the bug may be elsewhere
     PATH = (
-        "path"  # no line is proved: the wrong step was taken there, or that is where its thread went instead
+        "path"  # no line is proved: the violation was taken there, or that is where its thread went instead
     )
 
 
@@ -265,7 +265,7 @@ MOST_FULL_LINES = 150
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Code:
-    """The line of the implementation that took the wrong step. All its texts are untrusted.
+    """The line of the implementation that took the violation. All its texts are untrusted.
 
     Attributes:
         file: The path from the implementation's folder.
@@ -273,7 +273,7 @@ class Code:
         basis: None if that was not recorded.
         headline: The defect in a few words, such as ``persist saves nothing yet``; may be empty.
         moment: Where ``raftkit debug`` stops. None if no single execution is meant.
-        pattern: The well-known bug of which the wrong step is a form, if any.
+        pattern: The well-known bug of which the violation is a form, if any.
         excerpt: What a report shows: the most telling of ``lines``, and the code around them. If it is empty, a report
             shows ``lines``.
         in_full: The same for ``raftkit why``: all these lines, and the whole function.

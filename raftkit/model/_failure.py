@@ -15,7 +15,7 @@ SHOWN_UP_TO = "shown up to t="
 NO_STATEMENT = "no source is shown: raftkit could not trace the failure to one statement"
 """The ``watch_note`` if there is no more specific reason."""
 MACHINE_FAULT = "MachineFault"
-WRONG_STEP = "WrongStep"
+INVARIANT_VIOLATION = "WrongStep"
 """The kind of failure for a step that an invariant forbids. Its ``variant`` is the kind of that step."""
 TOTAL_LIMIT = "TotalLimit"
 """The kind of failure for tests that together took more virtual time than ``--total-limit`` allows."""
@@ -59,7 +59,7 @@ class Failure:
         explanation: The rule that it is about, and what led there.
         learned: Meanings of the messages' fields that raftkit has learned, and that the failure may depend on.
         servers: The servers that it is about; the first is the one to look at.
-        code: The line that took the wrong step, if an instrumented run has found it.
+        code: The line of the violation, if an instrumented run has found it.
         is_watch_deferred: Whether an instrumented run would have taken too long; ``raftkit why`` makes it.
         watch_note: Why the instrumented run has shown less than usual, as a sentence; mostly empty.
         fields: The last changes of the fields that bear on it, if it has been examined.

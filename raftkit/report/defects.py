@@ -1,7 +1,7 @@
 """Sorts the failures of a run into defects, the most basic first. Every view of a run takes its order from here.
 
 One bug fails many tests, and a different check may notice it in each. So a defect is a line of the implementation,
-or else a kind of wrong step. Only a failure without either is known by its check. Several lines are one defect if one
+or else a kind of violation. Only a failure without either is known by its check. Several lines are one defect if one
 change mends them: they are forms of a well-known bug, or the same kind of step in the same piece of code.
 
 Defects in earlier parts of the lab are listed first. Within a part, functions that are not written yet come
@@ -272,7 +272,7 @@ def _is_one_bug(first: ReportedResult, second: ReportedResult) -> bool:
 
 
 def _leads_through(code: Code, other: Code) -> bool:
-    """Whether the lines that led to one wrong step include the marked line of another.
+    """Whether the lines that led to one violation include the marked line of another.
 
     Without a proved line, the mark may stand anywhere on the way: at a write, or at the save that comes too late for
     it. Then all lines of the report count.

@@ -1,7 +1,7 @@
 """Collects the mistakes in the independent parts of a suite, so that its writer sees them all at once.
 
 Some mistakes show only after others are mended: those after a mistake in the YAML itself or in ``draw``, those inside
-an unknown step or field, an unknown variable in a test that has a wrong step, and fields or variables that do not fit
+an unknown step or field, an unknown variable in a test that has a violation, and fields or variables that do not fit
 together.
 """
 

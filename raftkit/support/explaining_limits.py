@@ -18,11 +18,11 @@ EXPLAINING_LIMITS = Limits(cpu_seconds=120.0, memory_bytes=2 << 30)
 LONGEST_TRACE_BYTES = 128 << 20
 """Almost a million events. In memory they take about six times as much."""
 MOST_FIELD_EVENTS = 20_000
-"""The fields of a run are checked up to this event. A wrong step recurs, so the rest of a long run adds little."""
+"""The fields of a run are checked up to this event. A violation recurs, so the rest of a long run adds little."""
 MOST_FIELD_CALLS = MOST_FIELD_EVENTS // 4
 """The same in a lab's own test. The run that explains a step has more events than its check, but no more calls."""
 AFTER_STEP_NS = (SECOND, 10 * SECOND)
-"""How long the run that explains a wrong step goes on after it. Only the reply shows that a vote was granted, and only
+"""How long the run that explains a violation goes on after it. Only the reply shows that a vote was granted, and only
 later messages may show which field is the log. If neither time is enough, the run goes on."""
 LOOK_SECONDS = 0.2
 

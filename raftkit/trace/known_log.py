@@ -1,6 +1,6 @@
 """What a server's own messages prove about its log, if it follows Figures 2 and 13.
 
-Where the trace leaves room for two logs, less is known. So a step that contradicts a known log is a wrong step.
+Where the trace leaves room for two logs, less is known. So a step that contradicts a known log is a violation.
 """
 
 from bisect import bisect_left, insort

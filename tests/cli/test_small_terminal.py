@@ -84,7 +84,7 @@ def test_logs_opens_at_the_failure_unless_a_beginning_is_given(
     assert screen(folder, "logs", *options, RAFTKIT_PAGER="printenv LESS") == [less]
 
 
-def test_logs_marks_the_wrong_step_in_the_order_of_time_but_not_in_a_pipe(folder: Path) -> None:
+def test_logs_marks_the_violation_in_the_order_of_time_but_not_in_a_pipe(folder: Path) -> None:
     lines = screen(folder, "logs", "-c", "0", PAGER="tee")
     (step,) = (number for number, line in enumerate(lines) if "FIRST VIOLATION" in line)
     times = [float(found[0]) for line in lines if (found := re.match(r" *\d+\.\d{6} ", line))]

@@ -10,7 +10,7 @@ pytestmark = pytest.mark.slow
 
 
 @pytest.mark.parametrize(
-    ("mutant", "test", "wrong_step", "message"),
+    ("mutant", "test", "violation", "message"),
     [
         # The heartbeat whose leader_commit a follower believed.
         ("believes_leader_commit", "TestRejoin2B", "applied", "append_entries"),
@@ -18,15 +18,15 @@ pytestmark = pytest.mark.slow
         ("votes_twice", "TestReElection2A", "rpc_replied", "request_vote"),
     ],
 )
-def test_the_wrong_step_and_its_message_are_among_them(
-    mutant: str, test: str, wrong_step: str, message: str, tmp_path: Path
+def test_the_violation_and_its_message_are_among_them(
+    mutant: str, test: str, violation: str, message: str, tmp_path: Path
 ) -> None:
     """Whatever else there is room for."""
     result = told(tmp_path, MUTANTS / f"{mutant}.py", test)
     explanation = result.result.failure.explanation  # type: ignore[union-attr]
     assert explanation is not None
     cause = json.loads(result.lines[explanation.cause_line - 1])
-    assert cause["event"] == wrong_step
+    assert cause["event"] == violation
     key = [json.loads(result.lines[line - 1]) for line in explanation.key_lines]
     assert cause in key
     assert explanation.copy_reply is None

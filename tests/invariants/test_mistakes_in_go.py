@@ -8,7 +8,7 @@ from field_runs import run_with_fields
 from packages import needs_go
 
 from raftkit.explain.failure import explain
-from raftkit.explain.wrong_steps import failure_of_step
+from raftkit.explain.violations import failure_of_step
 from raftkit.invariants.recording.variables import Field
 from raftkit.model import Verdict
 from raftkit.support.paths import impls_dir

@@ -5,7 +5,7 @@ from field_runs import raft_of, run_with_fields
 
 from raftkit.invariants.recording.variables import Field, State
 from raftkit.invariants.rules import logs, saved_snapshots, saving, snapshots
-from raftkit.invariants.wrong_step import Flaw
+from raftkit.invariants.violation import Flaw
 from raftkit.model import OracleSet, Verdict
 from raftkit.support.paths import impls_dir
 

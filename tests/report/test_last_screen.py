@@ -496,7 +496,7 @@ def test_the_last_row_of_a_pass_has_its_skipped_checks() -> None:
     )
 
 
-def test_other_wrong_steps_are_shown() -> None:
+def test_other_violations_are_shown() -> None:
     record = failed("A2B", explanation=replace(UNKNOWN, broken_by="S0 did it", also_seen=("S1 did that",)))
     assert "  also    S1 did that" in printed([record])
     assert "  also seen  S1 did that" in failure_text(record)

@@ -31,7 +31,7 @@ STATES = [
 ]
 
 
-def test_it_shows_the_moment_of_the_wrong_step_and_only_fields_that_were_found(tmp_path: Path) -> None:
+def test_it_shows_the_moment_of_the_violation_and_only_fields_that_were_found(tmp_path: Path) -> None:
     assert shown(tmp_path, STATES) == [
         "  servers    after the first violation, t=0.001s",
         "        role      term  vote",

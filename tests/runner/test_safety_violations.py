@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftkit.model import WRONG_STEP, Failure
+from raftkit.model import INVARIANT_VIOLATION, Failure
 from raftkit.runner.explaining.failure_signature import FailureSignature
 
 OUT_OF_RANGE = "runtime error: index out of range [-1]"
@@ -13,8 +13,8 @@ IN_GO_FORMAT = "lab/raft.(*Raft).at(0x1)\n\t/lab/src/raft/raft.go:7\n"
 @pytest.mark.parametrize(
     ("fields", "has_evidence"),
     [
-        ({"kind": WRONG_STEP, "witness": "a clone has voted again"}, True),
-        ({"kind": WRONG_STEP}, False),
+        ({"kind": INVARIANT_VIOLATION, "witness": "a clone has voted again"}, True),
+        ({"kind": INVARIANT_VIOLATION}, False),
         ({"kind": "TestFailed", "summary": "term 3 has 2 (>1) leaders"}, True),
         ({"kind": "TestFailed", "summary": "apply error: commit index=3 server=1 5 != server=2 6"}, True),
         ({"kind": "TestFailed", "summary": "one(5) failed to reach agreement"}, False),

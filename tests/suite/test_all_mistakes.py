@@ -80,7 +80,7 @@ def test_each_wrong_line_is_named_once_and_no_other():
 
 
 @pytest.mark.parametrize("suite", sorted(suites_dir().rglob("*.yaml")), ids=lambda path: path.stem)
-def test_a_wrong_step_makes_no_right_step_look_wrong(suite):
+def test_a_violation_makes_no_right_step_look_wrong(suite):
     text = re.sub(r"(?m)^    steps:\n(?=      )", "    steps:\n      - nothing\n", suite.read_text())
     assert {text.split("\n")[line - 1] for line in lines_of_mistakes(text)} == {"      - nothing"}
 

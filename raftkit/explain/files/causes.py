@@ -219,7 +219,7 @@ def unproved(failure: Failure, history: RunHistory) -> Cause:
 def _cause(
     history: RunHistory, server: int, name: str, text: str, advice: str, shown: list[Event], code: Code | None
 ) -> Cause:
-    """Return a final cause whose whole story is the ``shown`` events. The first of them is the wrong step."""
+    """Return a final cause whose whole story is the ``shown`` events. The first of them is the violation."""
     lines = sorted(map(history.line, shown))
     moments = [
         ExplanationStep(text=_step(history, server, each), at_ns=each.at_ns, line=history.line(each))

@@ -1,4 +1,4 @@
-"""Asks all rules about a failed run, and sorts their wrong steps into the cause and the others."""
+"""Asks all rules about a failed run, and sorts their violations into the cause and the others."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -18,16 +18,16 @@ from raftkit.invariants.check import CHECKED_RULES
 from raftkit.invariants.recording.field_validation import Doubt
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.variables import Field
-from raftkit.invariants.wrong_step import WrongStep
+from raftkit.invariants.violation import Violation
 from raftkit.model import Failure
 
 MOST_STEPS = 2000
-"""How many wrong steps of one rule are read."""
+"""How many violations of one rule are read."""
 
 
 @dataclass(frozen=True, slots=True)
-class WrongSteps:
-    """The wrong steps of a failed run. Each list has the earliest first.
+class Violations:
+    """The violations of a failed run. Each list has the earliest first.
 
     Attributes:
         cause: The step at which the chain from the failure ends.
@@ -38,14 +38,14 @@ class WrongSteps:
     """
 
     chains: Chains
-    cause: WrongStep | None
+    cause: Violation | None
     is_linked: bool
-    others: list[WrongStep]
-    mistakes: list[WrongStep]
+    others: list[Violation]
+    mistakes: list[Violation]
 
 
-def wrong_steps(history: History, failure: Failure, shown: Origin | None, proof: StepProof) -> WrongSteps:
-    """Return the wrong steps of a run. ``shown`` is the statement at which the failure itself has shown."""
+def violations(history: History, failure: Failure, shown: Origin | None, proof: StepProof) -> Violations:
+    """Return the violations of a run. ``shown`` is the statement at which the failure itself has shown."""
     has_service = failure.blame is not None  # only a test of a service says which layer is to blame
     rules = (rule for rule in RULES if not rule.obstacle(history, has_service=has_service))
     by_rule = {rule: [*islice(rule(history), MOST_STEPS)] for rule in rules}
@@ -71,7 +71,7 @@ def wrong_steps(history: History, failure: Failure, shown: Origin | None, proof:
     proved += (
         each for each in by_rule[held_locks] if each.delay_ns and each.breach is Breach.LOCK_NOT_RELEASED
     )
-    return WrongSteps(
+    return Violations(
         chains=chains,
         cause=cause and proof.as_cause(cause),
         is_linked=link is not None and link.is_exact,
@@ -80,26 +80,26 @@ def wrong_steps(history: History, failure: Failure, shown: Origin | None, proof:
     )
 
 
-def _with_witnesses(steps: list[WrongStep], proof: StepProof) -> Iterator[WrongStep]:
+def _with_witnesses(steps: list[Violation], proof: StepProof) -> Iterator[Violation]:
     """Yield for each kind and statement the first step that needs no witness, or has one."""
     found = set()
-    for wrong in _in_order(steps):
-        code = wrong.breach, wrong.step.place.stack[:2]
-        if code not in found and (confirmed := proof.confirmed(wrong)):
+    for violation in _in_order(steps):
+        code = violation.breach, violation.step.place.stack[:2]
+        if code not in found and (confirmed := proof.confirmed(violation)):
             found.add(code)
             yield confirmed
 
 
-def _is_read_right(wrong: WrongStep, doubts: dict[Field, Doubt]) -> bool:
+def _is_read_right(violation: Violation, doubts: dict[Field, Doubt]) -> bool:
     """A failure is evidence, too. So a reading counts, at least for a hint, until it is contradicted."""
     is_misread = any(
-        doubts[each].contradicted < wrong.at.position for each in wrong.rests_on if each in doubts
+        doubts[each].contradicted < violation.at.position for each in violation.rests_on if each in doubts
     )
     # A wrong request is itself what contradicts a reading, and the harmful one need not be the first.
-    return not is_misread or wrong.breach is Breach.WRONG_REQUEST
+    return not is_misread or violation.breach is Breach.WRONG_REQUEST
 
 
-def _own_mistakes(chains: Chains, steps: list[WrongStep], cause: WrongStep | None) -> list[WrongStep]:
+def _own_mistakes(chains: Chains, steps: list[Violation], cause: Violation | None) -> list[Violation]:
     """Leave out what only follows: after a wrong match index, a right count commits without a majority."""
     firsts = {(each.breach, each.step.place.stack[:2]): each for each in reversed(_in_order(steps))}
     told = {each.breach for each in (*steps, cause) if each}
@@ -110,5 +110,5 @@ def _own_mistakes(chains: Chains, steps: list[WrongStep], cause: WrongStep | Non
     ]
 
 
-def _in_order(steps: list[WrongStep]) -> list[WrongStep]:
+def _in_order(steps: list[Violation]) -> list[Violation]:
     return sorted(steps, key=lambda each: each.at.position)

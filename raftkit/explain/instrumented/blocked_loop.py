@@ -11,7 +11,7 @@ from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Place
 from raftkit.invariants.recording.records import Blocked, BlockingKind
-from raftkit.invariants.wrong_step import STALL_NS, Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.violation import STALL_NS, Flaw, Omitted, Taken, Violation
 from raftkit.model import Failure, seconds
 from raftkit.model.failure_kinds import is_overdue
 from raftkit.trace import FaultBegan
@@ -40,8 +40,8 @@ class _Block(NamedTuple):
 
 
 def find_block_behind(
-    history: History, failure: Failure, effect: WrongStep | None, lately_ns: int
-) -> WrongStep | None:
+    history: History, failure: Failure, effect: Violation | None, lately_ns: int
+) -> Violation | None:
     """Return the call that has blocked a loop for most of the time in which its server should have acted.
 
     ``effect`` is the step that would be blamed otherwise. Without one, the time from ``lately_ns`` on is examined.
@@ -63,7 +63,7 @@ def find_block_behind(
     return next((call for call in blocked if is_too_many or call.at.server in suspects), None)
 
 
-def find_longest_block(history: History) -> WrongStep | None:
+def find_longest_block(history: History) -> Violation | None:
     """Return the longest blocking call of a run, if it is long enough to cause an election."""
     longest = max(_blocks(history, 0, history.trace.end_ns), key=lambda each: each.lasted_ns, default=None)
     return (
@@ -86,7 +86,7 @@ def _blocks(history: History, begin_ns: int, end_ns: int) -> list[_Block]:
     ]
 
 
-def _blocking_call(history: History, server: int, begin_ns: int, end_ns: int) -> WrongStep | None:
+def _blocking_call(history: History, server: int, begin_ns: int, end_ns: int) -> Violation | None:
     """Return the statement that has blocked a server longest, if it was blocked for more than half of a time."""
     blocks = [each for each in _blocks(history, begin_ns, end_ns) if each.end.server == server]
     by_site = Counter[int]()
@@ -103,4 +103,4 @@ def _blocking_call(history: History, server: int, begin_ns: int, end_ns: int) ->
         "task run"
     )
     step = Taken(replace(end, stack=call.stack), flaw=Flaw.EXACT)
-    return WrongStep(Breach.EVENT_LOOP_BLOCKED, text, step, blocked_ns, advice=_REMEDIES[call.kind])
+    return Violation(Breach.EVENT_LOOP_BLOCKED, text, step, blocked_ns, advice=_REMEDIES[call.kind])

@@ -17,13 +17,13 @@ from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import END, Place
 from raftkit.invariants.recording.program import Program
 from raftkit.invariants.recording.records import SiteKind
-from raftkit.invariants.wrong_step import Flaw, Omitted, WrongStep
+from raftkit.invariants.violation import Flaw, Omitted, Violation
 
 MISSPELLED = 0.85
 """How similar two names are if one is a typing error for the other, as ``advance_commit`` for ``_advance_commit``."""
 
 
-def find_error_behind(history: History, effect: WrongStep, errors: list[WrongStep]) -> WrongStep | None:
+def find_error_behind(history: History, effect: Violation, errors: list[Violation]) -> Violation | None:
     """Return the caught exception that has led to a missing step or to a wrong refusal, with the text of both."""
     in_time = {each.at.stack: each for each in reversed(errors) if _is_in_time(each.at, effect)}
     if not in_time:
@@ -36,7 +36,7 @@ def find_error_behind(history: History, effect: WrongStep, errors: list[WrongSte
     return None
 
 
-def _is_in_time(raised: Place, effect: WrongStep) -> bool:
+def _is_in_time(raised: Place, effect: Violation) -> bool:
     """Whether an exception was raised while the step was due, in a thread that could have taken it."""
     step = effect.step
     if raised.life is not step.place.life:
@@ -51,7 +51,7 @@ def _is_in_time(raised: Place, effect: WrongStep) -> bool:
     return raised.position > step.place.position and raised.at_ns < step.place.at_ns + patience_ns
 
 
-def _needed_statements(history: History, effect: WrongStep) -> set[int]:
+def _needed_statements(history: History, effect: Violation) -> set[int]:
     """Return the statements that lead to a missing step; for a wrong refusal, the handler's other returns."""
     program, step = history.program, effect.step
     if isinstance(step, Omitted):

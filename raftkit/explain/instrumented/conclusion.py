@@ -1,7 +1,7 @@
 """Finds the failure's own line in an instrumented run, and then the first of these that exists:
 
 1. a function that is not written yet, unless a forbidden step leads to the failure before that function is due;
-2. the wrong step at which a chain from the failure ends;
+2. the violation at which a chain from the failure ends;
 3. the write of a suspicious value that the failure's own step depends on;
 4. a check that went stale before that step.
 
@@ -15,7 +15,7 @@ from dataclasses import replace
 from raftkit.explain.by_kind import NO_CAUSE
 from raftkit.explain.cause import Cause, Grounds, Hint
 from raftkit.explain.from_trace.threads import CHECK_REPLY, is_about_none
-from raftkit.explain.instrumented.blame import WrongSteps, wrong_steps
+from raftkit.explain.instrumented.blame import Violations, violations
 from raftkit.explain.instrumented.chain import Chains
 from raftkit.explain.instrumented.deposed_leader import request_of_two_terms
 from raftkit.explain.instrumented.facts import field_facts
@@ -35,8 +35,8 @@ from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import TraceMark, Write
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rules.applying import refused_snapshot
-from raftkit.invariants.wrong_step import Omitted, Taken, WrongStep
-from raftkit.model import WRONG_STEP, BugPattern, CodeBasis, Failure, UnrelatedStep
+from raftkit.invariants.violation import Omitted, Taken, Violation
+from raftkit.model import INVARIANT_VIOLATION, BugPattern, CodeBasis, Failure, UnrelatedStep
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
 from raftkit.trace import Applied, RpcDelivered, RpcFailed, RpcReplied
@@ -46,7 +46,7 @@ STUB = "stub"
 """The name of a cause that is only an empty function or an open To do."""
 _OF_COMMITS = (paper.COMMIT, paper.COMMIT_OWN_TERM, paper.FOLLOWER_COMMIT)
 MOST_OTHERS = 3
-"""Other kinds of wrong steps that are named. After the first few, most follow from the earlier ones."""
+"""Other kinds of violations that are named. After the first few, most follow from the earlier ones."""
 MOST_MISTAKES = 50
 """Each excerpt searches the recording. A lab has a few wrong statements, but a forged recording can have hundreds."""
 
@@ -58,14 +58,14 @@ def causes_in_recording(failure: Failure, history: History, copies: Copies | Non
     if shown:
         advice = CHECK_REPLY if is_about_none(failure) and shown.uses_reply else ""
         yield Cause("", (), "", advice, code=shown.code(""), place=shown.step.place)
-    yield _wrong_step(failure, history, shown, copies)
+    yield _violation(failure, history, shown, copies)
 
 
-def _wrong_step(failure: Failure, history: History, shown: Origin | None, copies: Copies | None) -> Cause:
+def _violation(failure: Failure, history: History, shown: Origin | None, copies: Copies | None) -> Cause:
     """Return the most likely reason for a failure, together with the other mistakes of the run."""
     crash_inputs = shown.inputs if shown and has_trait(failure.kind, Trait.RAISED) else ()
     proof = StepProof(history, failure, copies)
-    steps = wrong_steps(history, failure, shown, proof)
+    steps = violations(history, failure, shown, proof)
     if unwritten := _unwritten(failure, history, steps.cause, crash_inputs):
         cause = _unless_never_run(failure, history, unwritten, steps.cause)
         # While ``persist`` is empty, each missing save only says that again.
@@ -89,47 +89,49 @@ def _wrong_step(failure: Failure, history: History, shown: Origin | None, copies
     )
 
 
-def _unless_never_run(failure: Failure, history: History, unwritten: Cause, wrong: WrongStep | None) -> Cause:
+def _unless_never_run(
+    failure: Failure, history: History, unwritten: Cause, violation: Violation | None
+) -> Cause:
     """A function also seems unwritten if its call lacks an ``await``, or if the event loop is blocked."""
     calls, program = list(missing_awaits(history)), history.program
-    if wrong is None or wrong.breach not in (Breach.NEVER_AWAITED, Breach.EVENT_LOOP_BLOCKED):
+    if violation is None or violation.breach not in (Breach.NEVER_AWAITED, Breach.EVENT_LOOP_BLOCKED):
         statements = program.functions.get(unwritten.code.function, ()) if unwritten.code else ()
-        wrong = find_leading_to(program, calls, statements)
-    if wrong:
-        return cause_of_step(failure, history, wrong)
+        violation = find_leading_to(program, calls, statements)
+    if violation:
+        return cause_of_step(failure, history, violation)
     return replace(unwritten, also_seen=[each.text for each in calls[:1]])
 
 
-def _not_told_yet(steps: list[WrongStep], cause: Cause, failure: Failure) -> list[WrongStep]:
+def _not_told_yet(steps: list[Violation], cause: Cause, failure: Failure) -> list[Violation]:
     """Return the first step of each kind but the cause's. Two rules may find one step, and it is told only once."""
     texts = [cause.text or (failure.explanation.broken_by if failure.explanation else "")]
     kinds, news = {cause.name}, []
-    for wrong in steps:
-        if (kind := wrong.name) in kinds:
+    for violation in steps:
+        if (kind := violation.name) in kinds:
             continue
         kinds.add(kind)
-        if not any(text and (wrong.text in text or text in wrong.text) for text in texts):
-            texts.append(wrong.text)
-            news.append(wrong)
+        if not any(text and (violation.text in text or text in violation.text) for text in texts):
+            texts.append(violation.text)
+            news.append(violation)
     return news
 
 
 def _findings(
-    failure: Failure, history: History, cause: Cause, steps: list[WrongStep]
+    failure: Failure, history: History, cause: Cause, steps: list[Violation]
 ) -> Iterator[UnrelatedStep]:
     """Yield the other mistakes of a run. A line is told once, although it may break several rules."""
     told = [cause]
     cause_ns = cause.step_ns or (cause.step and cause.step.at_ns)
-    for wrong in steps[:MOST_MISTAKES]:
-        place = wrong.step.place
+    for violation in steps[:MOST_MISTAKES]:
+        place = violation.step.place
         is_part_of_cause = (place.server,) == cause.servers and place.at_ns == cause_ns
-        if is_part_of_cause or (history.trace.is_app and _is_in_handler_of(cause, wrong)):
+        if is_part_of_cause or (history.trace.is_app and _is_in_handler_of(cause, violation)):
             continue
-        own = cause_of_step(failure, history, wrong)
+        own = cause_of_step(failure, history, violation)
         if own.code and not any(_is_same_mistake(own, each) for each in told):
             told.append(own)
             fields = own.fields or field_facts(
-                history, Failure(kind=WRONG_STEP, summary="", code=own.code), own.place
+                history, Failure(kind=INVARIANT_VIOLATION, summary="", code=own.code), own.place
             )
             hint = own.hint or Hint("")
             yield UnrelatedStep(
@@ -152,9 +154,9 @@ def _is_same_mistake(step: Cause, other: Cause) -> bool:
     )
 
 
-def _is_in_handler_of(cause: Cause, wrong: WrongStep) -> bool:
+def _is_in_handler_of(cause: Cause, violation: Violation) -> bool:
     """Whether a step is in the handler whose reply is the cause. A package sends a reply a moment after its handler."""
-    request = wrong.step.place.message_at_hand()
+    request = violation.step.place.message_at_hand()
     if request is None or type(request.event) is not RpcDelivered or type(cause.step) is not RpcReplied:
         return False
     return request.event.call == cause.step.call
@@ -163,22 +165,27 @@ def _is_in_handler_of(cause: Cause, wrong: WrongStep) -> bool:
 def _best_cause(
     failure: Failure,
     history: History,
-    steps: WrongSteps,
+    steps: Violations,
     shown: Origin | None,
     uses: tuple[Origin, ...],
     proof: StepProof,
 ) -> Cause:
     """Return the cause for a rule's step; or else for a wrong input of the failure's own step; or only that line."""
-    wrong, is_linked = steps.cause, steps.is_linked
-    if wrong is None and failure.kind == "SnapshotMismatch" and failure.servers and failure.index is not None:
-        wrong, is_linked = refused_snapshot(history, failure.servers[0], failure.index), True
-    if wrong is None and shown and (wrong := wrong_input(history, shown, failure.kind)):
-        wrong = _with_source(steps.chains, history, wrong)
+    violation, is_linked = steps.cause, steps.is_linked
+    if (
+        violation is None
+        and failure.kind == "SnapshotMismatch"
+        and failure.servers
+        and failure.index is not None
+    ):
+        violation, is_linked = refused_snapshot(history, failure.servers[0], failure.index), True
+    if violation is None and shown and (violation := wrong_input(history, shown, failure.kind)):
+        violation = _with_source(steps.chains, history, violation)
         # The value only looks wrong, unless the test has failed at its very entry or term.
-        wrong, is_linked = proof.as_cause(replace(wrong, may_be_safe=True)), True
-    if wrong:
-        cause = cause_of_step(failure, history, wrong, uses, is_linked=is_linked)
-        if cause.grounds is Grounds.VIOLATION and _deletes_failed_entry(failure, history, wrong):
+        violation, is_linked = proof.as_cause(replace(violation, may_be_safe=True)), True
+    if violation:
+        cause = cause_of_step(failure, history, violation, uses, is_linked=is_linked)
+        if cause.grounds is Grounds.VIOLATION and _deletes_failed_entry(failure, history, violation):
             cause = replace(cause, text=f"{cause.text}. This includes index {failure.index}")
         return cause
     if shown and (stale := find_stale_read(history, shown, None)):
@@ -186,11 +193,11 @@ def _best_cause(
     return _stub_alone(failure, history, shown)
 
 
-def _deletes_failed_entry(failure: Failure, history: History, wrong: WrongStep) -> bool:
+def _deletes_failed_entry(failure: Failure, history: History, violation: Violation) -> bool:
     """Whether a step has deleted the failure's entry together with an earlier one. Its text names only the first."""
-    if wrong.breach is not Breach.ENTRY_DELETED or not wrong.entries or failure.index is None:
+    if violation.breach is not Breach.ENTRY_DELETED or not violation.entries or failure.index is None:
         return False
-    return history.layout.counts_commands and failure.index in wrong.entries[1:]
+    return history.layout.counts_commands and failure.index in violation.entries[1:]
 
 
 def _stub_alone(failure: Failure, history: History, shown: Origin | None) -> Cause:
@@ -207,7 +214,7 @@ def _stub_alone(failure: Failure, history: History, shown: Origin | None) -> Cau
     return replace(stub, text=f"{known.broken_by}. {stub.text}")
 
 
-def _with_source(chains: Chains, history: History, effect: WrongStep) -> WrongStep:
+def _with_source(chains: Chains, history: History, effect: Violation) -> Violation:
     """Go on to the forbidden step that a wrong value was computed from, as a next index is from a match index."""
     origin = origin_of(history, effect.step)
     source = chains.find_source_of_fields(effect.step.place, origin.inputs) if origin else None
@@ -217,15 +224,17 @@ def _with_source(chains: Chains, history: History, effect: WrongStep) -> WrongSt
 
 
 def _unwritten(
-    failure: Failure, history: History, wrong: WrongStep | None, crash_inputs: Collection[str]
+    failure: Failure, history: History, violation: Violation | None, crash_inputs: Collection[str]
 ) -> Cause | None:
     """Return the first function that is not written yet, unless another rule was broken before it was needed."""
     for requirement, cause in unmet_requirements(history.trace, failure):
         if requirement.name == NO_INSTALL and _crashes_elsewhere(history, crash_inputs):
             continue
         line = history.trace.line(cause.step) if cause.step else 0
-        is_forbidden = wrong and wrong.delay_ns is None and wrong.breach.rule is not requirement.rule
-        if wrong and is_forbidden and wrong.at.line < line:
+        is_forbidden = (
+            violation and violation.delay_ns is None and violation.breach.rule is not requirement.rule
+        )
+        if violation and is_forbidden and violation.at.line < line:
             continue
         if found := unwritten_function(history, requirement):
             cause = replace(cause, code=found.code, key_lines=_with_end(failure, {line}))
@@ -249,62 +258,66 @@ def _crashes_elsewhere(history: History, crash_inputs: Collection[str]) -> bool:
 def cause_of_step(
     failure: Failure,
     history: History,
-    wrong: WrongStep,
+    violation: Violation,
     uses: tuple[Origin, ...] = (),
     *,
     is_linked: bool = True,
 ) -> Cause:
-    """Return a step as the cause, with its line. ``uses`` are the statements at which the wrong step has shown."""
-    grounds, witness, hint = grounds_of(wrong, is_linked=is_linked), wrong.witness, None
-    wrong = with_remedy(history, wrong)
-    origin = origin_of(history, wrong.step, _inputs(wrong))
-    if origin and (mixed := request_of_two_terms(wrong, origin.use.statement.position)):
-        wrong, origin = mixed, origin_of(history, mixed.step, _inputs(mixed))
-    stale = origin and find_stale_read(history, origin, wrong)
-    earlier = wrong_input(history, origin) if origin and not (uses or stale or wrong.pattern) else None
-    if earlier and earlier.at.position > wrong.step.place.position:
+    """Return a step as the cause, with its line. ``uses`` are the statements at which the violation has shown."""
+    grounds, witness, hint = grounds_of(violation, is_linked=is_linked), violation.witness, None
+    violation = with_remedy(history, violation)
+    origin = origin_of(history, violation.step, _inputs(violation))
+    if origin and (mixed := request_of_two_terms(violation, origin.use.statement.position)):
+        violation, origin = mixed, origin_of(history, mixed.step, _inputs(mixed))
+    stale = origin and find_stale_read(history, origin, violation)
+    earlier = wrong_input(history, origin) if origin and not (uses or stale or violation.pattern) else None
+    if earlier and earlier.at.position > violation.step.place.position:
         earlier = None
     if origin and earlier and grounds is not Grounds.INFERENCE:
         # The step has used a value that looks wrong. That is no proof, so the step itself stays the cause.
         source = cause_of_step(failure, history, earlier, (origin,))
         hint = Hint(source.text_beside(origin.code("")), source.advice)
     elif origin and earlier:
-        wrong, uses = (
+        violation, uses = (
             with_remedy(
-                history, replace(earlier, text=f"{earlier.text}. Then {wrong.text}{origin.step.remark}")
+                history, replace(earlier, text=f"{earlier.text}. Then {violation.text}{origin.step.remark}")
             ),
             (origin,),
         )
-        origin = origin_of(history, wrong.step, _inputs(wrong))
-        stale = origin and find_stale_read(history, origin, wrong)
+        origin = origin_of(history, violation.step, _inputs(violation))
+        stale = origin and find_stale_read(history, origin, violation)
     remark = origin.remark if origin and not stale else ""
     cause = replace(
-        _at_step(failure, history, wrong.step),
-        name=wrong.name,
-        text=wrong.text + _lost_call_text(wrong.step) + remark,
-        advice=_advice(wrong, origin),
-        rule=wrong.rule or wrong.breach.rule,
-        wrong_field=wrong.wrong_field,
-        code=origin.code(f"{wrong.at.who} {wrong.breach.words}", uses) if origin else None,
+        _at_step(failure, history, violation.step),
+        name=violation.name,
+        text=violation.text + _lost_call_text(violation.step) + remark,
+        advice=_advice(violation, origin),
+        rule=violation.rule or violation.breach.rule,
+        wrong_field=violation.wrong_field,
+        code=origin.code(f"{violation.at.who} {violation.breach.words}", uses) if origin else None,
         with_crash=uses[0].code("", (origin,)) if origin and _is_crash(uses) else None,
         grounds=grounds,
         hint=hint,
-        doubts_messages=is_linked and _misleads_trace(failure, history, wrong),
+        doubts_messages=is_linked and _misleads_trace(failure, history, violation),
         witness=witness,
     )
     cause = with_stale_read(history, cause, stale) if stale else _with_stub(cause, history, origin)
-    return _as_pattern(cause, wrong.pattern, _advice(wrong, origin)) if wrong.pattern else cause
+    return _as_pattern(cause, violation.pattern, _advice(violation, origin)) if violation.pattern else cause
 
 
-def _misleads_trace(failure: Failure, history: History, wrong: WrongStep) -> bool:
+def _misleads_trace(failure: Failure, history: History, violation: Violation) -> bool:
     """Whether a step is a wrong message from which the trace's finders would read a false state of its server."""
-    place = wrong.step.place
-    if wrong.breach is Breach.WRONG_APPLY and isinstance(place, TraceMark) and type(place.event) is Applied:
+    place = violation.step.place
+    if (
+        violation.breach is Breach.WRONG_APPLY
+        and isinstance(place, TraceMark)
+        and type(place.event) is Applied
+    ):
         # They take an applied index for a committed one. But an index that is out of turn may just be misnumbered.
         previous = history.trace.latest(Applied, place.server, before=place.event)
         is_in_turn = place.event.index == (previous.index if previous else 0) + 1
         return not is_in_turn and rule_of(failure.kind) in _OF_COMMITS
-    return wrong.breach in (Breach.WRONG_REQUEST, Breach.WRONG_REPLY_TERM)
+    return violation.breach in (Breach.WRONG_REQUEST, Breach.WRONG_REPLY_TERM)
 
 
 def _is_crash(uses: tuple[Origin, ...]) -> bool:
@@ -334,12 +347,12 @@ def _at_step(failure: Failure, history: History, step: Taken | Omitted) -> Cause
     )
 
 
-def _advice(wrong: WrongStep, origin: Origin | None) -> str:
+def _advice(violation: Violation, origin: Origin | None) -> str:
     """Return the rule that a step has broken. Of a step that is overdue, the shown code may well keep that rule."""
-    is_overdue = isinstance(wrong.step, Omitted) and wrong.delay_ns is not None
+    is_overdue = isinstance(violation.step, Omitted) and violation.delay_ns is not None
     if is_overdue and not (origin and origin.basis is CodeBasis.RULE):
         return ""
-    return wrong.breach.advice if wrong.advice is None else wrong.advice
+    return violation.breach.advice if violation.advice is None else violation.advice
 
 
 def _lost_call_text(step: Taken | Omitted) -> str:
@@ -365,9 +378,9 @@ def _with_stub(cause: Cause, history: History, origin: Origin | None) -> Cause:
     return replace(cause, text=". ".join(filter(None, (cause.text, stub.text))))
 
 
-def _inputs(wrong: WrongStep) -> Inputs:
-    """Return what the broken rule decides by: the wrong step's own list, or else that of its kind."""
-    return wrong.breach.inputs if wrong.inputs is None else wrong.inputs
+def _inputs(violation: Violation) -> Inputs:
+    """Return what the broken rule decides by: the violation's own list, or else that of its kind."""
+    return violation.breach.inputs if violation.inputs is None else violation.inputs
 
 
 def _with_end(failure: Failure, lines: set[int]) -> list[int]:

@@ -1,7 +1,7 @@
 """Goes from a statement that uses a wrong value to the write that has made it.
 
 A field can be out of range for long without harm: a leader may clamp ``nextIndex`` where it reads it. So these checks
-are no rules. They are asked only about the fields that a crash, or a wrong step, depends on.
+are no rules. They are asked only about the fields that a crash, or a violation, depends on.
 """
 
 from collections.abc import Callable, Iterator
@@ -21,7 +21,7 @@ from raftkit.invariants.rules.commits import too_few_copies
 from raftkit.invariants.rules.elections import COUNT_OF_VOTES
 from raftkit.invariants.rules.matches import match_too_high
 from raftkit.invariants.rules.terms import wrong_reply_term
-from raftkit.invariants.wrong_step import ONCE_NS, Flaw, Omitted, Taken, WrongStep, servers_text
+from raftkit.invariants.violation import ONCE_NS, Flaw, Omitted, Taken, Violation, servers_text
 from raftkit.trace import Applied
 from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import MessageKind
@@ -34,7 +34,7 @@ _RANGES: dict[Field, Callable[[Log], tuple[int, int]]] = {
 """The lowest and the highest value. A next index may lie in the snapshot, and so may a commit index after a restart."""
 
 
-def wrong_input(history: History, origin: Origin, kind: str = "") -> WrongStep | None:
+def wrong_input(history: History, origin: Origin, kind: str = "") -> Violation | None:
     """Return the step that has made a wrong value which a statement depends on.
 
     ``kind`` is that of the failure, if an oracle has convicted this very statement.
@@ -42,7 +42,7 @@ def wrong_input(history: History, origin: Origin, kind: str = "") -> WrongStep |
     return next(_wrong_inputs(history, origin, kind), None)
 
 
-def _wrong_inputs(history: History, origin: Origin, kind: str) -> Iterator[WrongStep]:
+def _wrong_inputs(history: History, origin: Origin, kind: str) -> Iterator[Violation]:
     """Ask each check that fits the statement, the most specific first."""
     place, has_true_indexes = origin.step.place, history.layout.counts_commands
     yield from _never_made(history, origin)
@@ -59,7 +59,7 @@ def _wrong_inputs(history: History, origin: Origin, kind: str) -> Iterator[Wrong
         yield from _indexes_out_of_range(history, origin)
 
 
-def _never_made(history: History, origin: Origin) -> Iterator[WrongStep]:
+def _never_made(history: History, origin: Origin) -> Iterator[Violation]:
     """Explain a crash at ``rf.nextIndex[peer]`` by the list never having been given elements."""
     place = origin.step.place
     if origin.step.flaw is not Flaw.CRASH or place.life.born is None:
@@ -71,7 +71,7 @@ def _never_made(history: History, origin: Origin) -> Iterator[WrongStep]:
             text = (
                 f"{place.who} used an element of {name} {place.when}, but {_why_empty(history, place, name)}"
             )
-            yield WrongStep(Breach.NEVER_MADE, text, origin.step)
+            yield Violation(Breach.NEVER_MADE, text, origin.step)
 
 
 def _why_empty(history: History, place: Place, name: str) -> str:
@@ -101,7 +101,7 @@ def _has_stayed_empty(history: History, born: TraceMark, name: str) -> bool:
     return assigned_at[-1] < born.position and life.fields.get(name) == {}
 
 
-def _entry_without_command(history: History, place: Place) -> Iterator[WrongStep]:
+def _entry_without_command(history: History, place: Place) -> Iterator[Violation]:
     """Explain an applied entry that nobody asked for by the leader that appended it, as the paper's no-op is (§8)."""
     log = place.state.log
     if not isinstance(place, TraceMark) or type(place.event) is not Applied or log is None:
@@ -117,7 +117,7 @@ def _entry_without_command(history: History, place: Place) -> Iterator[WrongStep
             f"and start() has never returned that index in term {term}"
         )
         advice = "append only commands passed to start(): the lab's tests do not allow a no-op entry"
-        yield WrongStep(Breach.WRONG_ENTRY, text, Taken(append), advice=advice)
+        yield Violation(Breach.WRONG_ENTRY, text, Taken(append), advice=advice)
 
 
 def _first_append_by_leader(history: History, index: int, term: int) -> Write | None:
@@ -139,7 +139,7 @@ def _reply_at_hand(history: History, place: Place) -> Reply | None:
     )
 
 
-def _wrong_term_in_reply(history: History, origin: Origin) -> Iterator[WrongStep]:
+def _wrong_term_in_reply(history: History, origin: Origin) -> Iterator[Violation]:
     """Blame the sender of a reply with a wrong term, if the statement has compared that very term."""
     reply = _reply_at_hand(history, origin.step.place)
     if reply and (wrong := wrong_reply_term(reply)):
@@ -148,7 +148,7 @@ def _wrong_term_in_reply(history: History, origin: Origin) -> Iterator[WrongStep
             yield wrong
 
 
-def _miscounted_votes(history: History, origin: Origin) -> Iterator[WrongStep]:
+def _miscounted_votes(history: History, origin: Origin) -> Iterator[Violation]:
     """Explain a wrong win by a refusal, or a vote of an earlier term, whose thread got as far as counting votes."""
     win = origin.step.place
     if win.state.role != LEADER:
@@ -161,7 +161,7 @@ def _miscounted_votes(history: History, origin: Origin) -> Iterator[WrongStep]:
             what = "a refusal" if _is_refused(call) else f"a vote of term {call.term}"
             text = f"{got.who} counted {what} from S{call.target} {got.when}, as a candidate of term {term}"
             step = Taken(execution.place_of(counting), flaw=Flaw.DECISION)
-            yield WrongStep(
+            yield Violation(
                 Breach.ELECTED_WITHOUT_MAJORITY, text, step, inputs=("granted",), advice=COUNT_OF_VOTES
             )
 
@@ -182,7 +182,7 @@ def _is_refused(call: PaperCall) -> bool:
     return call.accepts(call.reply_fields) is False
 
 
-def _unacknowledged(history: History, place: Place) -> Iterator[WrongStep]:
+def _unacknowledged(history: History, place: Place) -> Iterator[Violation]:
     """Explain a commit without a majority by a match index above its acknowledgements, or else by the count itself."""
     acknowledged = _acknowledged_so_far(history, place)
     matches = place.state.match if Field.MATCH in history.variables else None
@@ -210,8 +210,8 @@ def _acknowledged_so_far(history: History, place: Place) -> dict[int, int]:
 
 def _committed_on_few_replies(
     history: History, commit: Write, acknowledged: dict[int, int]
-) -> Iterator[WrongStep]:
-    """Yield a wrong step if the leader and the followers that have acknowledged a committed index are no majority."""
+) -> Iterator[Violation]:
+    """Yield a violation if the leader and the followers that have acknowledged a committed index are no majority."""
     holders = {commit.server, *(peer for peer, index in acknowledged.items() if index >= commit.new)}
     if not history.quorum.is_majority(holders):
         text = (
@@ -235,7 +235,7 @@ def _outside(state: State, variable: Field, peer: int | None) -> bool:
     return not lowest <= value <= highest
 
 
-def _indexes_out_of_range(history: History, origin: Origin) -> Iterator[WrongStep]:
+def _indexes_out_of_range(history: History, origin: Origin) -> Iterator[Violation]:
     """Yield the cause of each index that a statement depends on, and that lies outside the log."""
     is_crash = origin.step.flaw is Flaw.CRASH
     for variable in _RANGES:
@@ -272,7 +272,7 @@ def _before_increment(crash: Place) -> Place:
 
 def _left_range(
     history: History, place: Place, variable: Field, peer: int | None, *, is_crash: bool
-) -> Iterator[WrongStep]:
+) -> Iterator[Violation]:
     """Blame the change since which an index has been out of range: a restart, its own write, or one of the log."""
     life, slot = place.life, history.slot_name(variable, peer)
     if life.born is None:
@@ -283,10 +283,10 @@ def _left_range(
     value = _index_in(state, variable, peer) or 0
     if change is None:
         text = f"{place.who} restarted {life.born.when} with {slot} = {value}, but {_range_text(state.log)}"
-        yield WrongStep(Breach.OUT_OF_RANGE, text, Omitted(life.born, (variable,)))
+        yield Violation(Breach.OUT_OF_RANGE, text, Omitted(life.born, (variable,)))
     elif (write := life.slot_write(variable, peer, change.writes[-1].position)) and write in change.writes:
         text = f"{write.who} set {slot} to {value} {write.when}, but {_range_text(state.log)}"
-        yield WrongStep(Breach.OUT_OF_RANGE, text, Taken(write, flaw=Flaw.VALUE))
+        yield Violation(Breach.OUT_OF_RANGE, text, Taken(write, flaw=Flaw.VALUE))
     elif variable is Field.APPLIED and is_crash:
         # An applier may catch up with a new snapshot by itself. Only a crash proves that this one does not.
         yield from _left_behind_snapshot(change, slot, value)
@@ -297,12 +297,12 @@ def _range_text(log: Log | None) -> str:
     return f"its log starts after index {log.base} and ends at index {log.last}"
 
 
-def _left_behind_snapshot(change: Writes, slot: str, last_applied: int) -> Iterator[WrongStep]:
-    """Yield a wrong step if a change has moved the start of the log beyond ``lastApplied``."""
+def _left_behind_snapshot(change: Writes, slot: str, last_applied: int) -> Iterator[Violation]:
+    """Yield a violation if a change has moved the start of the log beyond ``lastApplied``."""
     write, log = change.move_of_log_start(), change.after.log
     if log and last_applied < log.base:
         text = (
             f"{write.who} moved the start of its log to index {log.base} {write.when}, "
             f"and left {slot} at {last_applied}"
         )
-        yield WrongStep(Breach.OUT_OF_RANGE, text, Omitted(write, (Field.APPLIED,)))
+        yield Violation(Breach.OUT_OF_RANGE, text, Omitted(write, (Field.APPLIED,)))

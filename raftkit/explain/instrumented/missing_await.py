@@ -12,10 +12,10 @@ from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.program import Program
 from raftkit.invariants.recording.records import DroppedCoroutine, Site
-from raftkit.invariants.wrong_step import ONCE_NS, Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.violation import ONCE_NS, Flaw, Omitted, Taken, Violation
 
 
-def missing_awaits(history: History) -> Iterator[WrongStep]:
+def missing_awaits(history: History) -> Iterator[Violation]:
     """Yield each statement whose coroutine was thrown away, once for each life of a server."""
     seen = set()
     for place, dropped in history.records_of(None, DroppedCoroutine):
@@ -27,10 +27,10 @@ def missing_awaits(history: History) -> Iterator[WrongStep]:
         text = f"{place.who} called {dropped.name} at {site.file}:{site.line}, but never awaited it, so it did not run"
         advice = f"write `await` before the call of {dropped.name}, or pass that call to asyncio.create_task"
         step = Taken(replace(place, stack=(number, *dropped.stack[1:])), flaw=Flaw.EXACT)
-        yield WrongStep(Breach.NEVER_AWAITED, text, step, ONCE_NS, advice=advice)
+        yield Violation(Breach.NEVER_AWAITED, text, step, ONCE_NS, advice=advice)
 
 
-def find_await_behind(history: History, effect: WrongStep) -> WrongStep | None:
+def find_await_behind(history: History, effect: Violation) -> Violation | None:
     """Return the missing ``await`` on the way to a missing step of the same server, with the text of both."""
     own = [each for each in missing_awaits(history) if each.at.life is effect.at.life]
     if not own or not isinstance(effect.step, Omitted):
@@ -39,7 +39,7 @@ def find_await_behind(history: History, effect: WrongStep) -> WrongStep | None:
     return found and replace(found, text=f"{effect.text}. {found.text}")
 
 
-def find_leading_to(program: Program, calls: list[WrongStep], targets: Collection[int]) -> WrongStep | None:
+def find_leading_to(program: Program, calls: list[Violation], targets: Collection[int]) -> Violation | None:
     """Return the first of these calls that would have led to one of the target statements."""
     needed = program.leading_to(set(targets)) if calls else {}
     return next((each for each in calls if each.step.place.stack[0] in needed), None)

@@ -16,8 +16,8 @@ from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import END, Life, Place
 from raftkit.invariants.recording.variables import CANDIDATE, LEADER, Field, State
 from raftkit.invariants.rules.requests import ENTRIES, PREV_TERM
+from raftkit.invariants.violation import Flaw, Omitted, Taken
 from raftkit.invariants.witnesses.contradictions import find_contradiction
-from raftkit.invariants.wrong_step import Flaw, Omitted, Taken
 from raftkit.model import Explanation, Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of

@@ -1,4 +1,4 @@
-"""How much a failed run proves about a wrong step.
+"""How much a failed run proves about a violation.
 
 A step is the cause only if a chain of exact links leads from it to the failure, and the step itself is proved. Fields
 alone prove it only where the run bears their reading out: a misread field can lie on a true chain, too.
@@ -10,9 +10,9 @@ from raftkit.explain.cause import Grounds
 from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.field_validation import find_doubts
 from raftkit.invariants.recording.history import History
+from raftkit.invariants.violation import Violation
 from raftkit.invariants.witnesses import Witnesses, is_suspicion
 from raftkit.invariants.witnesses.by_harm import harm_done, may_have_harmed
-from raftkit.invariants.wrong_step import WrongStep
 from raftkit.model import Failure
 from raftkit.trace.copies import Copies
 
@@ -35,30 +35,32 @@ class StepProof:
         self._witnesses = Witnesses(history, copies)
         self.doubts = find_doubts(history)
 
-    def may_be_blamed(self, wrong: WrongStep) -> bool:
+    def may_be_blamed(self, violation: Violation) -> bool:
         """Whether a step may stand on the screen, as a cause or as a hint."""
-        return may_have_harmed(self._failure, wrong, self._history) or self.confirmed(wrong) is not None
+        return (
+            may_have_harmed(self._failure, violation, self._history) or self.confirmed(violation) is not None
+        )
 
-    def confirmed(self, wrong: WrongStep) -> WrongStep | None:
+    def confirmed(self, violation: Violation) -> Violation | None:
         """Return a step with its witness, if it needs one; None if it lacks one."""
-        if not is_suspicion(wrong):
-            return wrong
-        witness = self._witnesses.testimony(wrong)
-        return replace(wrong, witness=witness) if witness else None
+        if not is_suspicion(violation):
+            return violation
+        witness = self._witnesses.testimony(violation)
+        return replace(violation, witness=witness) if witness else None
 
-    def as_cause(self, wrong: WrongStep) -> WrongStep:
+    def as_cause(self, violation: Violation) -> Violation:
         """Return a step that the failure goes back to, with all that this failure adds to its proof."""
-        confirmed = self.confirmed(wrong)
-        harm = harm_done(self._failure, wrong, self._history) if wrong.delay_ns is None else ""
+        confirmed = self.confirmed(violation)
+        harm = harm_done(self._failure, violation, self._history) if violation.delay_ns is None else ""
         if harm:
-            return replace(confirmed or replace(wrong, witness=harm), may_be_safe=False)
+            return replace(confirmed or replace(violation, witness=harm), may_be_safe=False)
         if confirmed and (confirmed.witness or confirmed.is_borne_out(self.doubts)):
             return confirmed
-        return replace(wrong, may_be_safe=True)
+        return replace(violation, may_be_safe=True)
 
 
-def grounds_of(wrong: WrongStep, *, is_linked: bool) -> Grounds:
+def grounds_of(violation: Violation, *, is_linked: bool) -> Grounds:
     """Return what a step shows. ``is_linked`` says whether it is about the failure's own entry, term or value."""
-    if wrong.breach in PLAIN_FACTS:
+    if violation.breach in PLAIN_FACTS:
         return Grounds.FACT
-    return Grounds.VIOLATION if wrong.is_sure and is_linked else Grounds.INFERENCE
+    return Grounds.VIOLATION if violation.is_sure and is_linked else Grounds.INFERENCE

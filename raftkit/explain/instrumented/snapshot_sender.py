@@ -13,31 +13,33 @@ from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Life, Place, TraceMark, Write
 from raftkit.invariants.recording.records import Waiting
 from raftkit.invariants.recording.variables import Field
-from raftkit.invariants.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
 from raftkit.model import BugPattern, remedies
 from raftkit.trace import SnapshotApplied
 
 _OF_ORDER = (Breach.SNAPSHOT_OVERTAKEN, Breach.SNAPSHOT_WENT_BACK)
 
 
-def with_remedy(history: History, wrong: WrongStep) -> WrongStep:
-    """Return a wrong step with the remedy of its pattern, if it is a form of one; else as it is."""
-    if wrong.breach is Breach.LOCK_HELD:
-        return _for_held_lock(history, wrong)
-    place = wrong.step.place
-    is_about_applying = wrong.breach in _OF_ORDER or _is_about_last_applied(wrong.step)
+def with_remedy(history: History, violation: Violation) -> Violation:
+    """Return a violation with the remedy of its pattern, if it is a form of one; else as it is."""
+    if violation.breach is Breach.LOCK_HELD:
+        return _for_held_lock(history, violation)
+    place = violation.step.place
+    is_about_applying = violation.breach in _OF_ORDER or _is_about_last_applied(violation.step)
     if not is_about_applying or not _follows_new_snapshot(place):
-        return wrong
+        return violation
     if (send := _send_by_handler(history, place.life)) is None:
-        return wrong
-    if wrong.breach is Breach.SNAPSHOT_OVERTAKEN and isinstance(place, Write):
+        return violation
+    if violation.breach is Breach.SNAPSHOT_OVERTAKEN and isinstance(place, Write):
         # The write that has installed the snapshot is right. The snapshot is late because of who sends it.
         sending = Place(place.life, place.thread, place.position, place.at_ns, place.line, (send,))
-        wrong = replace(wrong, step=Taken(sending, flaw=Flaw.EXACT, also=place.stack[:1]))
-    elif place.shows(SnapshotApplied) and isinstance(wrong.step, Taken):
+        violation = replace(violation, step=Taken(sending, flaw=Flaw.EXACT, also=place.stack[:1]))
+    elif place.shows(SnapshotApplied) and isinstance(violation.step, Taken):
         # The message was right when it was built, so no line that has filled it is to blame.
-        wrong = replace(wrong, step=replace(wrong.step, value="", flaw=Flaw.EXACT))
-    return replace(wrong, pattern=BugPattern.SNAPSHOT_SENT_BY_HANDLER, advice=remedies.SNAPSHOT_BY_APPLIER)
+        violation = replace(violation, step=replace(violation.step, value="", flaw=Flaw.EXACT))
+    return replace(
+        violation, pattern=BugPattern.SNAPSHOT_SENT_BY_HANDLER, advice=remedies.SNAPSHOT_BY_APPLIER
+    )
 
 
 def _follows_new_snapshot(place: Place) -> bool:
@@ -66,22 +68,22 @@ def _is_about_last_applied(step: Taken | Omitted) -> bool:
     return isinstance(place, Write) and place.variable is Field.APPLIED
 
 
-def _for_held_lock(history: History, wrong: WrongStep) -> WrongStep:
+def _for_held_lock(history: History, violation: Violation) -> Violation:
     """Advise against an unlock in place, if a thread holds its lock while it sends to the service.
 
     Once the lock is free, a second thread can reach that line, and overtake the first.
     """
-    holder = wrong.step.place
+    holder = violation.step.place
     stacks = (
         wait.stack for end, wait in history.records_of(holder.life, Waiting) if end.thread == holder.thread
     )
     if not (stack := next(stacks, ())) or not history.program.applies(history.program.sites[stack[0]]):
-        return wrong
+        return violation
     if holder.thread in _installing_threads(holder.life):
         return replace(
-            wrong, pattern=BugPattern.SNAPSHOT_SENT_BY_HANDLER, advice=remedies.SNAPSHOT_BY_APPLIER
+            violation, pattern=BugPattern.SNAPSHOT_SENT_BY_HANDLER, advice=remedies.SNAPSHOT_BY_APPLIER
         )
-    return replace(wrong, advice=remedies.ONE_APPLIER)
+    return replace(violation, advice=remedies.ONE_APPLIER)
 
 
 def _send_by_handler(history: History, life: Life) -> int | None:

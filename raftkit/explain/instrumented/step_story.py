@@ -1,11 +1,11 @@
-"""The messages that led to a wrong step. The story that the trace alone gives may begin long after that step."""
+"""The messages that led to a violation. The story that the trace alone gives may begin long after that step."""
 
 from heapq import merge
 
 from raftkit.explain.moments._servers import steps_of
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Place, TraceMark, Write
-from raftkit.invariants.wrong_step import Omitted, Taken
+from raftkit.invariants.violation import Omitted, Taken
 from raftkit.model import MS, ExplanationStep, Failure
 
 USUAL_WAY_NS = 5 * MS
@@ -13,7 +13,7 @@ USUAL_WAY_NS = 5 * MS
 
 
 def story_of_step(failure: Failure, history: History, step: Taken | Omitted) -> list[ExplanationStep]:
-    """Return the failure's story, with the call behind a wrong step and the one behind the value that it concerns.
+    """Return the failure's story, with the call behind a violation and the one behind the value that it concerns.
 
     For a deleted entry, those are the request that cut the log and the request that had brought the entry.
     """

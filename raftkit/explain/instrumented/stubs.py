@@ -1,4 +1,4 @@
-"""Names a function on the way to a wrong step that is empty, returns a constant, or has a To do of a skeleton."""
+"""Names a function on the way to a violation that is empty, returns a constant, or has a To do of a skeleton."""
 
 import re
 from bisect import bisect_left

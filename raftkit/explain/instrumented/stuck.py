@@ -1,7 +1,7 @@
 """The threads of an instrumented Raft that are stuck at the end of its run, each with the chain of those it waits for.
 
 A thread of a Raft counts as stuck after one second in a handler, in a call of the tester, at a lock, or in a send of
-one of the server's own loops. If no wrong step is proved, so does such a loop that waits for its requests.
+one of the server's own loops. If no violation is proved, so does such a loop that waits for its requests.
 """
 
 from collections import Counter

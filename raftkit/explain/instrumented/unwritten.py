@@ -11,7 +11,7 @@ from raftkit.explain.unwritten import NO_APPLY, NO_ENTRIES, RESTORE, Requirement
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.program import Program, mentions
 from raftkit.invariants.recording.records import Assignment, Changed, EntriesChanged, Ran, Site, SiteKind
-from raftkit.invariants.wrong_step import Flaw, Taken
+from raftkit.invariants.violation import Flaw, Taken
 from raftkit.model import Code, CodeBasis
 
 MOST_LINES = 4

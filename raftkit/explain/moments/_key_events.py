@@ -1,4 +1,4 @@
-"""The few events that tell a failure in short: the wrong step, the messages that it came from, and where it showed."""
+"""The few events that tell a failure in short: the violation, the messages that it came from, and where it showed."""
 
 from collections.abc import Iterable, Iterator, Sequence
 
@@ -11,7 +11,7 @@ from raftkit.trace.run_history import RunHistory
 MOST = 8
 """More cannot be taken in at a glance."""
 ENOUGH = 6
-"""Where the wrong step is known, the story adds no more."""
+"""Where the violation is known, the story adds no more."""
 REACTION_NS = 100 * MS
 """Within this time a server acts on a message."""
 
@@ -19,7 +19,7 @@ REACTION_NS = 100 * MS
 def key_lines(context: FailureContext, cause: Cause, moments: Sequence[ExplanationStep]) -> tuple[int, ...]:
     """Choose the events: those of the cause first, then those that show the failure, then the end of the story.
 
-    If the wrong step is known, the story adds only a few events, and only of the server that took that step.
+    If the violation is known, the story adds only a few events, and only of the server that took that step.
     """
     history, step = context.history, cause.step
     essential = _essential_events(context, cause)

@@ -15,7 +15,7 @@ threads have ended. With only stacks, the source tells which locks a thread must
 
 A channel is followed through local variables, as in ``ch := kv.waiters[index]``, and through the arguments of one
 call. A loop that waits for its own requests is stuck, such as a ticker that collects votes from a channel for more
-than a second. It is shown if the run proves no wrong step.
+than a second. It is shown if the run proves no violation.
 """
 
 from raftkit.explain.waits._chain import Thread, WaitGraph

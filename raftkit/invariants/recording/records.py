@@ -314,7 +314,7 @@ class Recording(msgspec.Struct, frozen=True):
 
     Attributes:
         sources: The lines of each file, by its path from the implementation's folder.
-        is_complete: False if it stops early, at the limit of its size or soon after a wrong step.
+        is_complete: False if it stops early, at the limit of its size or soon after a violation.
         outlines: What the parser says of each file in ``sources``.
     """
 

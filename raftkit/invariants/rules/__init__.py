@@ -3,8 +3,8 @@
 To add a rule:
 
 1. Write a function in any file of this folder, with ``terms.new_terms`` as the model. It gets a ``History``, and yields
-   a ``WrongStep`` for each mistake. Its decorator ``@rule`` names the variables that it needs. No list has to name it.
-2. If its kind of wrong step is new, add a row to ``Breach`` in ``raftkit/invariants/breaches.py``. Then add an edit of
+   a ``Violation`` for each mistake. Its decorator ``@rule`` names the variables that it needs. No list has to name it.
+2. If its kind of violation is new, add a row to ``Breach`` in ``raftkit/invariants/breaches.py``. Then add an edit of
    the reference that makes this mistake to ``BUGS`` in ``tests/explain/instrumented/test_breaches.py``.
    If the mistake fails no test, name it in ``of_passing_runs`` there instead.
 

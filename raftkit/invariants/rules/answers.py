@@ -7,7 +7,7 @@ from raftkit.invariants.recording.history import APPEND, History, Reply
 from raftkit.invariants.recording.log import Log
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import rule
-from raftkit.invariants.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace.calls import PaperCall
 
@@ -16,7 +16,7 @@ SUCCESS = "success|^ok$|accept"
 
 
 @rule(Field.TERM, Field.LOG)
-def wrong_successes(history: History) -> Iterator[WrongStep]:
+def wrong_successes(history: History) -> Iterator[Violation]:
     """A follower accepts a request only if its term is not old and the logs match. Then it has the entries."""
     for reply in history.replies(APPEND):
         before = reply.request.state
@@ -35,7 +35,7 @@ def follows_text(call: PaperCall) -> str:
     return f"the request's previous entry is index {call.named_index} with term {call.named_term}"
 
 
-def _wrongly_accepted(history: History, reply: Reply, term: int, log: Log) -> Iterator[WrongStep]:
+def _wrongly_accepted(history: History, reply: Reply, term: int, log: Log) -> Iterator[Violation]:
     """Check a success against rules 1 to 4 of AppendEntries, given the follower's term and log at its arrival."""
     call, outcomes = reply.call, consistency_outcomes(reply)
     if call.acknowledged_by(reply.fields) < call.covered_index:
@@ -44,10 +44,10 @@ def _wrongly_accepted(history: History, reply: Reply, term: int, log: Log) -> It
     is_still_current = max(term, reply.place.state.term or 0) <= call.term
     if term > call.term and _has_effect(history, reply):
         text = f"{reply_text(reply)}, although its own term was {term}"
-        yield WrongStep(Breach.OLD_TERM_ACCEPTED, text, decision, only=LOGS)
+        yield Violation(Breach.OLD_TERM_ACCEPTED, text, decision, only=LOGS)
     elif outcomes == {False} and _has_effect(history, reply):
         text = f"{reply_text(reply)}, although {follows_text(call)}, and its own log {log.text_at(call.named_index)}"
-        yield WrongStep(Breach.ACCEPTED_ON_ANOTHER_LOG, text, decision)
+        yield Violation(Breach.ACCEPTED_ON_ANOTHER_LOG, text, decision)
     elif False not in outcomes and is_still_current:
         yield from _entries_not_stored(reply)
 
@@ -93,7 +93,7 @@ def _has_effect(history: History, reply: Reply) -> bool:
     return False
 
 
-def _entries_not_stored(reply: Reply) -> Iterator[WrongStep]:
+def _entries_not_stored(reply: Reply) -> Iterator[Violation]:
     """Yield a step for the first accepted entry that the follower's log never had during the handler."""
     logs = [state.log for state in reply.states() if state.log]
     if len(logs) < len(reply.states()):
@@ -105,5 +105,5 @@ def _entries_not_stored(reply: Reply) -> Iterator[WrongStep]:
                 f"but afterwards its log {logs[-1].text_at(index)}"
             )
             step, entries = Omitted(reply.request, (Field.LOG,)), range(index, reply.call.covered_index + 1)
-            yield WrongStep(Breach.ENTRIES_NOT_STORED, text, step, entries=entries)
+            yield Violation(Breach.ENTRIES_NOT_STORED, text, step, entries=entries)
             return

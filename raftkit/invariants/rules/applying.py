@@ -13,7 +13,7 @@ from raftkit.invariants.recording.program import Program, mentions
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import Certainty, RunSort, rule
 from raftkit.invariants.texts import skipped_no_op_text
-from raftkit.invariants.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
 from raftkit.model import remedies
 from raftkit.trace import Applied, SnapshotApplied, SnapshotTaken
 from raftkit.trace.calls import PaperCall
@@ -25,7 +25,7 @@ def given_to_service(life: Life) -> Iterator[tuple[TraceMark, Applied | Snapshot
 
 
 @rule(Field.TERM, not_with=RunSort.SERVICE, certainty=Certainty.HINT)
-def wrong_applies(history: History) -> Iterator[WrongStep]:
+def wrong_applies(history: History) -> Iterator[Violation]:
     """Yield the entries that a service gets out of order, uncommitted or altered, and snapshots that set it back."""
     is_commit_field_late = any(
         _applies_before_raising_commit(*each) for life in history.lives for each in given_to_service(life)
@@ -72,7 +72,7 @@ def _applies_before_raising_commit(place: TraceMark, event: Applied | SnapshotAp
     )
 
 
-def refused_snapshot(history: History, server: int, index: int) -> WrongStep | None:
+def refused_snapshot(history: History, server: int, index: int) -> Violation | None:
     """Check the index of a snapshot that a lab's own tester has refused. No event of the trace shows that message."""
     place = life.untraced if (life := history.life_of(server, END)) else None
     request = _last_snapshot_request(place) if place else None
@@ -93,7 +93,7 @@ def _last_snapshot_request(place: Place) -> PaperCall | None:
     return next((call for call in calls if call and call.is_snapshot), None)
 
 
-def _wrong_snapshot_index(history: History, place: Place, index: int, request: PaperCall) -> WrongStep:
+def _wrong_snapshot_index(history: History, place: Place, index: int, request: PaperCall) -> Violation:
     """Describe an ApplyMsg with an index at which no snapshot ends. Any thread may have built that message."""
     text = (
         f"{place.who} gave its service a snapshot with index {index} {place.when}, but no snapshot ends there. The "
@@ -110,14 +110,14 @@ def _wrong_snapshot_index(history: History, place: Place, index: int, request: P
             built = replace(execution.place_of(statement), line=place.line) if statement.ran else place
             text += "" if is_set or index else ". The statement that creates the ApplyMsg sets no index"
             step = Taken(built, "^snapshotindex$") if is_set else Taken(built, flaw=Flaw.EXACT)
-            return WrongStep(Breach.WRONG_SNAPSHOT_INDEX, text, step)
-    return WrongStep(Breach.WRONG_SNAPSHOT_INDEX, text, Taken(place, flaw=Flaw.UNKNOWN))
+            return Violation(Breach.WRONG_SNAPSHOT_INDEX, text, step)
+    return Violation(Breach.WRONG_SNAPSHOT_INDEX, text, Taken(place, flaw=Flaw.UNKNOWN))
 
 
-def _snapshot_went_back(history: History, place: TraceMark, index: int, reached: int) -> WrongStep:
+def _snapshot_went_back(history: History, place: TraceMark, index: int, reached: int) -> Violation:
     """Describe a snapshot that ends before the index which the service has reached."""
     text = f"{place.who} gave its service a snapshot up to index {index} {place.when}, after index {reached}"
-    return WrongStep(Breach.SNAPSHOT_WENT_BACK, text, _step_of_old_snapshot(history, place, index))
+    return Violation(Breach.SNAPSHOT_WENT_BACK, text, _step_of_old_snapshot(history, place, index))
 
 
 def _step_of_old_snapshot(history: History, place: TraceMark, index: int) -> Taken:
@@ -132,7 +132,7 @@ def _step_of_old_snapshot(history: History, place: TraceMark, index: int) -> Tak
 
 def _wrong_entry(
     history: History, place: TraceMark, event: Applied, *, is_commit_field_late: bool
-) -> Iterator[WrongStep]:
+) -> Iterator[Violation]:
     """Check that an entry which comes in its turn is committed, and has the command that ``start`` accepted for it."""
     state, index = place.state, event.index
     if state.log is None or not history.layout.counts_commands:
@@ -141,15 +141,15 @@ def _wrong_entry(
     is_beyond_own_commit = not is_commit_field_late and state.commit is not None and index > state.commit
     if is_beyond_own_commit and not history.is_committed(index, place.position):
         text = f"{did}, but its {history.name(Field.COMMIT)} is {state.commit}"
-        yield WrongStep(Breach.WRONG_APPLY, text, Taken(place, "index$"))
+        yield Violation(Breach.WRONG_APPLY, text, Taken(place, "index$"))
     elif (term := state.log.term_at(index)) and history.is_misplaced(event.command, index, term):
         text = f"{did} with a different command than start() accepted for that index in term {term}"
-        yield WrongStep(Breach.WRONG_APPLY, text, Taken(place, "command$|cmd$"))
+        yield Violation(Breach.WRONG_APPLY, text, Taken(place, "command$|cmd$"))
 
 
 def _out_of_order(
     history: History, place: TraceMark, event: Applied, reached: int, snapshot: TraceMark | None
-) -> Iterator[WrongStep]:
+) -> Iterator[Violation]:
     """Describe an entry that does not follow ``reached``: first by a deeper cause, if one is known, then as it is.
 
     ``snapshot`` is where the service has got a snapshot, if that is the last that it got.
@@ -160,13 +160,13 @@ def _out_of_order(
         yield from _cause_of_gap(history, place, index - 1, text)
         if no_op := skipped_no_op_text(history.trace, event):
             step = Taken(place, "index$", Flaw.DROPPED)
-            yield WrongStep(Breach.WRONG_APPLY, f"{text}. {no_op}", step, advice=remedies.NO_NO_OP)
+            yield Violation(Breach.WRONG_APPLY, f"{text}. {no_op}", step, advice=remedies.NO_NO_OP)
     elif snapshot and _has_never_counted(place, reached):
         text += (
             f". {history.name(Field.APPLIED)} was not advanced for the snapshot that the service received "
             f"{snapshot.when}"
         )
-        yield WrongStep(
+        yield Violation(
             Breach.SNAPSHOT_NOT_COUNTED, text, Omitted(snapshot, (Field.APPLIED,), "snap|includ|base")
         )
     elif snapshot and snapshot is not place.life.born and snapshot.thread != place.thread:
@@ -175,15 +175,15 @@ def _out_of_order(
             f"A snapshot moved the service of {snapshot.who} to index {reached} {snapshot.when}. Then another thread "
             f"gave the service index {index}"
         )
-        yield WrongStep(
+        yield Violation(
             Breach.SNAPSHOT_OVERTAKEN, text, Taken(snapshot, flaw=Flaw.EXACT, also=place.stack[:1])
         )
     elif 0 < index <= reached and (reading := _read_of_unchanged_count(history, place)):
         text += f". {history.name(Field.APPLIED)} has been {place.state.applied} since the server started"
-        yield WrongStep(
+        yield Violation(
             Breach.WRONG_APPLY, text, reading, advice="raise last_applied for each entry that is applied"
         )
-    yield WrongStep(
+    yield Violation(
         Breach.WRONG_APPLY, text, Taken(place, "index$", Flaw.DROPPED if index > reached else Flaw.VALUE)
     )
 
@@ -213,7 +213,7 @@ def _has_never_counted(place: TraceMark, index: int) -> bool:
     return all(state.applied not in (None, index) for state in states)
 
 
-def _cause_of_gap(history: History, place: TraceMark, skipped_to: int, text: str) -> Iterator[WrongStep]:
+def _cause_of_gap(history: History, place: TraceMark, skipped_to: int, text: str) -> Iterator[Violation]:
     """Yield the write that has moved a server on to ``skipped_to``, past entries which its service has not got.
 
     Either a restart has read ``lastApplied`` from the disk, or a snapshot was installed and not handed over in time.
@@ -230,11 +230,11 @@ def _cause_of_gap(history: History, place: TraceMark, skipped_to: int, text: str
                 "entries that it had applied"
             )
             advice = f"do not save {name}; after a restart, begin at the snapshot's index, or at 0"
-            yield WrongStep(Breach.WRONG_APPLY, text, Taken(write, flaw=Flaw.EXACT), advice=advice)
+            yield Violation(Breach.WRONG_APPLY, text, Taken(write, flaw=Flaw.EXACT), advice=advice)
     elif log.base == skipped_to:
         text += f". It had installed a snapshot up to index {log.base} {write.when}, which the service has not received"
         step = Taken(write, flaw=Flaw.EXACT, also=_builder_of_snapshot_msg(history.program))
-        yield WrongStep(Breach.SNAPSHOT_OVERTAKEN, text, step, advice=remedies.SNAPSHOT_FIRST)
+        yield Violation(Breach.SNAPSHOT_OVERTAKEN, text, step, advice=remedies.SNAPSHOT_FIRST)
 
 
 def _builder_of_snapshot_msg(program: Program) -> tuple[int, ...]:
@@ -245,7 +245,7 @@ def _builder_of_snapshot_msg(program: Program) -> tuple[int, ...]:
 
 
 @rule(Field.TERM, Field.APPLIED, certainty=Certainty.HINT)
-def lowered_last_applied(history: History) -> Iterator[WrongStep]:
+def lowered_last_applied(history: History) -> Iterator[Violation]:
     """Yield the writes that lower ``lastApplied``, which Figure 2 says increases monotonically.
 
     Some Rafts keep a position in the shortened log there, which rightly falls at each snapshot. They are known by a
@@ -268,12 +268,12 @@ def _lowers_last_applied(change: Writes) -> bool:
     return old is not None and new is not None and new < old
 
 
-def _lowered_last_applied(history: History, change: Writes) -> WrongStep:
+def _lowered_last_applied(history: History, change: Writes) -> Violation:
     """Describe a change that has lowered ``lastApplied``."""
     write, name = change.lowering(Field.APPLIED), history.name(Field.APPLIED)
     text = f"{write.who} lowered {name} from {write.old} to {write.new} {write.when}"
     advice = f"never lower last_applied: {_instead_of_lowering(history, write)}"
-    return WrongStep(Breach.WRONG_APPLY, text, Taken(write, flaw=Flaw.VALUE), only=APPLYING, advice=advice)
+    return Violation(Breach.WRONG_APPLY, text, Taken(write, flaw=Flaw.VALUE), only=APPLYING, advice=advice)
 
 
 def _instead_of_lowering(history: History, write: Write) -> str:

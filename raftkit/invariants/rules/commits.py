@@ -12,7 +12,7 @@ from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import rule
 from raftkit.invariants.rules.matches import OLD_REPLY
 from raftkit.invariants.rules.snapshots import request_with_snapshot
-from raftkit.invariants.wrong_step import Flaw, Omitted, Taken, WrongStep, servers_text
+from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation, servers_text
 from raftkit.model import BugPattern, remedies
 
 
@@ -26,7 +26,7 @@ class _Commit(NamedTuple):
 
 
 @rule(Field.TERM, Field.LOG, Field.COMMIT)
-def wrong_commits(history: History) -> Iterator[WrongStep]:
+def wrong_commits(history: History) -> Iterator[Violation]:
     """A leader commits an entry of its own term that a majority has, and a follower what a leader has committed."""
     for life in history.lives:
         if commit := _commit_at_start(life):
@@ -43,22 +43,22 @@ def wrong_commits(history: History) -> Iterator[WrongStep]:
         commit = _Commit(write, log, index, text)
         first_index = max(change.before.commit or 0, log.base, 0) + 1
         if history.has_won(write, state):
-            for wrong in _by_leader(history, commit):
-                yield _with_committed_range(wrong, first_index, index)
+            for violation in _by_leader(history, commit):
+                yield _with_committed_range(violation, first_index, index)
             continue
         if history.is_majority_with_leader(write, state):
             continue  # whether both have saved the entry is for the oracle ``commit_safety``
-        for wrong in _by_follower(history, commit):
+        for violation in _by_follower(history, commit):
             is_sure = _lasts(commit) and not _was_due_in_its_term(history, commit)
-            wrong = _with_committed_range(wrong, first_index, index)
-            yield wrong if is_sure else replace(wrong, may_be_safe=True)
+            violation = _with_committed_range(violation, first_index, index)
+            yield violation if is_sure else replace(violation, may_be_safe=True)
 
 
-def _with_committed_range(wrong: WrongStep, first_index: int, last_index: int) -> WrongStep:
+def _with_committed_range(violation: Violation, first_index: int, last_index: int) -> Violation:
     """Name all entries that a step has committed. An oracle may report the first of them, and not the last."""
     if first_index == last_index:
-        return wrong
-    return replace(wrong, text=f"{wrong.text}. That commits indexes {first_index} to {last_index}")
+        return violation
+    return replace(violation, text=f"{violation.text}. That commits indexes {first_index} to {last_index}")
 
 
 def _lasts(commit: _Commit) -> bool:
@@ -90,7 +90,7 @@ def _commit_at_start(life: Life) -> _Commit | None:
     )
 
 
-def _by_follower(history: History, commit: _Commit) -> Iterator[WrongStep]:
+def _by_follower(history: History, commit: _Commit) -> Iterator[Violation]:
     """Check that a server that does not lead commits only an entry which it has, and which a leader has committed."""
     write, log, index, did = commit
     breach, step = Breach.FOLLOWER_COMMITTED, Taken(write, flaw=Flaw.VALUE)
@@ -104,26 +104,26 @@ def _by_follower(history: History, commit: _Commit) -> Iterator[WrongStep]:
                 f"{write.state.term}"
             )
             decision = Taken(write, flaw=Flaw.DECISION)
-            yield WrongStep(Breach.ACTED_AS_LEADER, text, decision, only=breach.harm, advice=OLD_REPLY)
+            yield Violation(Breach.ACTED_AS_LEADER, text, decision, only=breach.harm, advice=OLD_REPLY)
         else:
-            yield WrongStep(
+            yield Violation(
                 breach, f"{did} it is not the leader, and no leader has committed that index", step
             )
     elif index > log.last:  # the index is committed, so only applying it can go wrong
-        yield WrongStep(
+        yield Violation(
             breach, f"{did} its log ends at index {log.last}", step, only=APPLYING, may_be_safe=True
         )
     elif committed_term not in (None, log.term_at(index)):
         text = f"{did} its log {log.text_at(index)}, and the committed entry has term {committed_term}"
-        yield WrongStep(breach, text, step)
+        yield Violation(breach, text, step)
 
 
-def _by_leader(history: History, commit: _Commit) -> Iterator[WrongStep]:
+def _by_leader(history: History, commit: _Commit) -> Iterator[Violation]:
     """Check that a leader commits only an entry that a majority has (Raft §5.3), and of its own term (§5.4.2)."""
     write, log, index, did = commit
     if (term := log.term_at(index)) is None:
         text = f"{did} its log ends at index {log.last}"
-        yield WrongStep(Breach.COMMITTED_WITHOUT_MAJORITY, text, Taken(write, flaw=Flaw.VALUE))
+        yield Violation(Breach.COMMITTED_WITHOUT_MAJORITY, text, Taken(write, flaw=Flaw.VALUE))
     elif not history.quorum.is_majority(holders := history.holders(index, term, write.position)):
         yield from _without_majority(history, commit, holders)
     elif term != write.state.term:
@@ -132,7 +132,7 @@ def _by_leader(history: History, commit: _Commit) -> Iterator[WrongStep]:
         )
         is_everywhere = len(holders) == history.quorum.size  # then no leader can overwrite it (Raft §5.4.2)
         step = Taken(write, flaw=Flaw.DECISION)
-        yield WrongStep(
+        yield Violation(
             Breach.COMMITTED_OLD_TERM, text, step, may_be_safe=is_everywhere or _is_covered(history, commit)
         )
 
@@ -144,7 +144,7 @@ def _is_covered(history: History, commit: _Commit) -> bool:
     return history.quorum.is_majority(history.holders(first_own, write.state.term or 0, write.position))
 
 
-def _without_majority(history: History, commit: _Commit, holders: set[int]) -> Iterator[WrongStep]:
+def _without_majority(history: History, commit: _Commit, holders: set[int]) -> Iterator[Violation]:
     """Describe the commit of an entry that too few have. A match index that the election did not reset comes first."""
     write = commit.write
     text = f"{commit.text} only {servers_text(holders)} of {history.quorum.size} servers had that entry"
@@ -154,17 +154,19 @@ def _without_majority(history: History, commit: _Commit, holders: set[int]) -> I
         is_kept = election and (election.state.match or {}).get(peer) == match
         if election and is_kept and is_counted_wrongly and Field.MATCH in history.variables:
             text += f". {history.slot_name(Field.MATCH, peer)} has been {match} since its election {election.when}"
-            yield WrongStep(Breach.MATCH_KEPT, text, Omitted(election, (Field.MATCH,), "^0$"))
+            yield Violation(Breach.MATCH_KEPT, text, Omitted(election, (Field.MATCH,), "^0$"))
     yield too_few_copies(history, write, text, len(holders))
 
 
-def too_few_copies(history: History, commit: Write, text: str, copies: int) -> WrongStep:
+def too_few_copies(history: History, commit: Write, text: str, copies: int) -> Violation:
     """Describe a wrong count of an entry's copies. Exactly half comes from a median that only suits odd numbers."""
-    wrong = WrongStep(Breach.COMMITTED_WITHOUT_MAJORITY, text, Taken(commit, flaw=Flaw.VALUE, count=copies))
+    violation = Violation(
+        Breach.COMMITTED_WITHOUT_MAJORITY, text, Taken(commit, flaw=Flaw.VALUE, count=copies)
+    )
     if 2 * copies != (size := history.quorum.size):
-        return wrong
+        return violation
     return replace(
-        wrong,
+        violation,
         text=f"{text}. Exactly half is not a majority",
         advice=remedies.more_than_half(size),
         pattern=BugPattern.HALF_AS_MAJORITY,

@@ -9,7 +9,7 @@ from raftkit.invariants.recording.incarnation import Life, Place, TraceMark, Wri
 from raftkit.invariants.recording.variables import CANDIDATE, LEADER, NOBODY, OTHER_ROLE, Field
 from raftkit.invariants.rule import RunSort, rule
 from raftkit.invariants.rules.requests import TERM
-from raftkit.invariants.wrong_step import Flaw, Omitted, Taken, WrongStep, servers_text
+from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation, servers_text
 from raftkit.model import BugPattern, remedies
 from raftkit.trace import RpcSent, Started, StateRead
 
@@ -17,7 +17,7 @@ COUNT_OF_VOTES = "count a reply only if it grants the vote and the request's ter
 
 
 @rule(Field.TERM, Field.ROLE, not_with=RunSort.UNREAD_VOTES)
-def unelected_leaders(history: History) -> Iterator[WrongStep]:
+def unelected_leaders(history: History) -> Iterator[Violation]:
     """A server acts as the leader of a term only after a majority has voted for it in that term (Raft §5.2)."""
     if not history.reads_votes:
         return
@@ -56,8 +56,8 @@ def _term_as_leader(history: History, act: TraceMark) -> int | None:
     return call.term if call and (call.is_append or call.is_snapshot) else None
 
 
-def _how_it_came_to_lead(history: History, act: TraceMark, term: int) -> WrongStep | None:
-    """Return the wrong step because of which a server acts as the leader of a term that it has not won."""
+def _how_it_came_to_lead(history: History, act: TraceMark, term: int) -> Violation | None:
+    """Return the violation because of which a server acts as the leader of a term that it has not won."""
     life = act.life
     promotion = last_promotion(act)
     roles = [state.role for state in life.states_in(term, act.position)]
@@ -90,34 +90,34 @@ def _has_won_previous_term(history: History, term_write: Write, promotion: Write
     return is_same_step and history.quorum.is_majority(voters)
 
 
-def _acted_as_leader(act: TraceMark, term: int, role: str, *, has_led: bool) -> WrongStep:
+def _acted_as_leader(act: TraceMark, term: int, role: str, *, has_led: bool) -> Violation:
     """Describe a server that acts as the leader of a term in which it has only had other roles."""
     truth = "it is not the leader of" if role == OTHER_ROLE else f"it is a {role} in"
     text = f"{act.who} acted as the leader of term {term} {act.when}, but {truth} that term"
     breach = Breach.ACTED_AS_LEADER
     if not act.shows(RpcSent):
-        return WrongStep(breach, text, Taken(act))
+        return Violation(breach, text, Taken(act))
     if not has_led:  # a test of the role is missing somewhere
-        return WrongStep(breach, text, Taken(act, flaw=Flaw.UNKNOWN))
+        return Violation(breach, text, Taken(act, flaw=Flaw.UNKNOWN))
     # It has tested its role, was deposed, and has then read its new term for the request.
     pattern = BugPattern.DEPOSED_LEADER_SENDS
-    return WrongStep(breach, text, Taken(act, TERM), advice=remedies.BUILD_AS_LEADER, pattern=pattern)
+    return Violation(breach, text, Taken(act, TERM), advice=remedies.BUILD_AS_LEADER, pattern=pattern)
 
 
-def _changed_term_on_winning(write: Write, term: int) -> WrongStep:
+def _changed_term_on_winning(write: Write, term: int) -> Violation:
     """Describe a winner that has moved on to a term in which nobody voted for it."""
     text = f"{write.who} won term {write.old}, and changed its term to {term} as it became the leader {write.when}"
     advice = "do not change current_term when the server wins the election"
-    return WrongStep(Breach.ELECTED_WITHOUT_MAJORITY, text, Taken(write, flaw=Flaw.EXACT), advice=advice)
+    return Violation(Breach.ELECTED_WITHOUT_MAJORITY, text, Taken(write, flaw=Flaw.EXACT), advice=advice)
 
 
-def _stayed_leader(write: Write, term: int) -> WrongStep:
+def _stayed_leader(write: Write, term: int) -> Violation:
     """Describe a leader that has adopted a later term without stepping down."""
     text = f"{write.who} moved to term {term} {write.when}, and stayed the leader without an election"
-    return WrongStep(Breach.STAYED_LEADER, text, Omitted(write, (Field.ROLE,), "follow|cand"))
+    return Violation(Breach.STAYED_LEADER, text, Omitted(write, (Field.ROLE,), "follow|cand"))
 
 
-def _elected_without_majority(history: History, write: Write, term: int) -> WrongStep:
+def _elected_without_majority(history: History, write: Write, term: int) -> Violation:
     """Describe a win with too few votes. Blame the test of the last reply if that must not count; or else the count."""
     breach, voters = Breach.ELECTED_WITHOUT_MAJORITY, history.voters(write.server, term, write.position)
     text = f"{write.who} became the leader of term {term} {write.when}, but "
@@ -132,8 +132,8 @@ def _elected_without_majority(history: History, write: Write, term: int) -> Wron
         )
     if remark := _miscounted_reply(write, term):
         step = Taken(write, flaw=Flaw.DECISION, remark=remark)
-        return WrongStep(breach, text, step, inputs=("granted",), advice=COUNT_OF_VOTES)
-    return WrongStep(breach, text, Taken(write, flaw=Flaw.DECISION, count=len(voters)), inputs=())
+        return Violation(breach, text, step, inputs=("granted",), advice=COUNT_OF_VOTES)
+    return Violation(breach, text, Taken(write, flaw=Flaw.DECISION, count=len(voters)), inputs=())
 
 
 def _has_stood(history: History, win: Write, term: int) -> bool:

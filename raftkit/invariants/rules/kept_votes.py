@@ -9,13 +9,13 @@ from raftkit.invariants.recording.replay import ONE_UPDATE_NS
 from raftkit.invariants.recording.variables import CANDIDATE, LEADER, NOBODY, Field
 from raftkit.invariants.rule import Certainty, rule
 from raftkit.invariants.rules.votes import CastVote, first_votes, up_to_date_outcomes
-from raftkit.invariants.wrong_step import Flaw, SaveTrial, Taken, WrongStep
+from raftkit.invariants.violation import Flaw, SaveTrial, Taken, Violation
 from raftkit.model.promise import Promise, PromiseKind
 from raftkit.trace import Persisted
 
 
 @rule(Field.TERM, Field.VOTE, certainty=Certainty.BY_ITSELF)
-def cleared_votes(history: History) -> Iterator[WrongStep]:
+def cleared_votes(history: History) -> Iterator[Violation]:
     """A server that has voted does not clear its vote while it is in that term.
 
     Something else may prevent a second vote, such as a saved term of the vote, or a handler that grants only later
@@ -45,7 +45,7 @@ def cleared_votes(history: History) -> Iterator[WrongStep]:
             advice = "set current_term and voted_for together, and only then persist"
         step = Taken(write, flaw=Flaw.EXACT)
         trial = _trial_of_next_save(vote, write)
-        yield WrongStep(Breach.VOTE_CLEARED, text, step, advice=advice, has_effect=False, trial=trial)
+        yield Violation(Breach.VOTE_CLEARED, text, step, advice=advice, has_effect=False, trial=trial)
 
 
 def _trial_of_next_save(vote: CastVote, write: Write) -> SaveTrial | None:

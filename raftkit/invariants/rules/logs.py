@@ -10,7 +10,7 @@ from raftkit.invariants.recording.incarnation import TraceMark, Write, Writes
 from raftkit.invariants.recording.log import Log
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import rule
-from raftkit.invariants.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
 from raftkit.model import remedies
 from raftkit.trace import SnapshotTaken
 
@@ -24,7 +24,7 @@ def log_changes(history: History) -> Iterator[tuple[Writes, Log, Log]]:
 
 
 @rule(Field.TERM, Field.LOG)
-def wrong_entries(history: History) -> Iterator[WrongStep]:
+def wrong_entries(history: History) -> Iterator[Violation]:
     """A leader only appends entries of its term. A follower takes a leader's entries, and drops just what conflicts."""
     for change, old, new in log_changes(history):
         if new.base != old.base and new.base not in history.snapshots:
@@ -34,7 +34,7 @@ def wrong_entries(history: History) -> Iterator[WrongStep]:
             yield wrong if is_shown else replace(wrong, may_be_safe=True)
 
 
-def _wrong_changes(history: History, change: Writes, old: Log, new: Log) -> Iterator[WrongStep]:
+def _wrong_changes(history: History, change: Writes, old: Log, new: Log) -> Iterator[Violation]:
     if (index := cut_without_new_start(change)) is not None:
         yield _start_not_moved(history, change.cut_of_log(), index)
     elif deleted := _wrongly_deleted(history, change, old, new):
@@ -50,13 +50,13 @@ def _leads_throughout(history: History, change: Writes) -> bool:
     return before.term == after.term and history.leads(write, before) and history.leads(write, after)
 
 
-def _start_not_moved(history: History, write: Write, index: int) -> WrongStep:
+def _start_not_moved(history: History, write: Write, index: int) -> Violation:
     """Describe a server that has dropped entries for a snapshot, and has not noted that snapshot's index."""
     text = (
         f"{write.who} trimmed its log for a snapshot up to index {index} {write.when}, and did not change "
         f"{history.name(Field.BASE)}"
     )
-    return WrongStep(Breach.WRONG_COMPACTION, text, Omitted(write, (Field.BASE,)), may_be_safe=True)
+    return Violation(Breach.WRONG_COMPACTION, text, Omitted(write, (Field.BASE,)), may_be_safe=True)
 
 
 def _wrongly_deleted(history: History, change: Writes, old: Log, new: Log) -> tuple[int, str] | None:
@@ -83,12 +83,12 @@ def _has_later_leader(change: Writes) -> bool:
     return any(call and not call.is_vote_request and call.term > (change.after.term or 0) for call in calls)
 
 
-def _entry_deleted(history: History, change: Writes, index: int, why: str, old: Log, new: Log) -> WrongStep:
+def _entry_deleted(history: History, change: Writes, index: int, why: str, old: Log, new: Log) -> Violation:
     """Describe a wrong deletion."""
     cut = change.cut_of_log()
     text = f"{cut.who} deleted index {index} from its log {cut.when}{_request_clause(cut)}. {why}"
     step = Taken(cut, flaw=Flaw.STEP if new.base == old.base else Flaw.EXACT)
-    wrong = WrongStep(
+    wrong = Violation(
         Breach.ENTRY_DELETED,
         text,
         step,
@@ -152,7 +152,7 @@ def snapshot_index(history: History, got: TraceMark) -> int | None:
     return got.delivered.last_index if got.delivered and got.delivered.is_snapshot else None
 
 
-def _conflicting_tail_kept(change: Writes, old: Log, new: Log) -> Iterator[WrongStep]:
+def _conflicting_tail_kept(change: Writes, old: Log, new: Log) -> Iterator[Violation]:
     """Yield a step where a follower has overwritten an entry, and kept those behind it: terms 1 2 2 become 1 3 2."""
     for (index, term), (_, next_term) in pairwise(new.runs):
         is_overwritten = old.term_at(index) != term
@@ -163,12 +163,12 @@ def _conflicting_tail_kept(change: Writes, old: Log, new: Log) -> Iterator[Wrong
                 f"{write.who} replaced index {index} with an entry of term {term} "
                 f"{write.when}{_request_clause(write)}, but kept the next entry, which has term {next_term}"
             )
-            yield WrongStep(
+            yield Violation(
                 Breach.ENTRIES_NOT_STORED, text, Taken(write), entries=range(index + 1, new.last + 1)
             )
 
 
-def _invented_entry(history: History, change: Writes, old: Log, new: Log) -> WrongStep | None:
+def _invented_entry(history: History, change: Writes, old: Log, new: Log) -> Violation | None:
     """Check the added entries that no other server has ever had. Only a leader may make one, and only of its term."""
     last = change.write_of(Field.LOG)
     for index, term in new.lacking_in(old):
@@ -182,12 +182,12 @@ def _invented_entry(history: History, change: Writes, old: Log, new: Log) -> Wro
                 (f"{did}, but it is the leader of term {change.after.term}"),
                 "set a new entry's term to current_term",
             )
-            return WrongStep(Breach.WRONG_ENTRY, text, Taken(write, "term$"), advice=advice, entries=entries)
+            return Violation(Breach.WRONG_ENTRY, text, Taken(write, "term$"), advice=advice, entries=entries)
         if not (history.leads(write) or history.has_won(write, change.after)):
             text = (
                 f"{did}{_request_clause(write)}. It is not the leader, and no other server has had that entry"
             )
-            return WrongStep(Breach.WRONG_ENTRY, text, Taken(write), entries=entries, led_term=term)
+            return Violation(Breach.WRONG_ENTRY, text, Taken(write), entries=entries, led_term=term)
     return None
 
 

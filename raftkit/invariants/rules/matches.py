@@ -12,7 +12,7 @@ from raftkit.invariants.recording.records import Changed, Site
 from raftkit.invariants.recording.variables import Field, State
 from raftkit.invariants.rule import Certainty, rule
 from raftkit.invariants.rules.elections import last_promotion
-from raftkit.invariants.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
 from raftkit.model import LATE_INDEX_NS
 
 OLD_REPLY = (
@@ -23,7 +23,7 @@ RESET_MATCH = Breach.MATCH_KEPT.advice
 
 
 @rule(Field.TERM, Field.LOG, Field.MATCH)
-def wrong_match(history: History) -> Iterator[WrongStep]:
+def wrong_match(history: History) -> Iterator[Violation]:
     """A leader sets a match index only to an entry that the follower has."""
     for change in history.changes:
         if not history.leads(change.writes[-1], change.after):
@@ -63,30 +63,30 @@ def _contradiction_of_match(history: History, place: Place, state: State, peer: 
     return f"S{peer} has never had that entry of term {term}: its log {followers_log.text_at(index)}"
 
 
-def match_too_high(write: Write, slot: str, index: int, why: str) -> WrongStep:
+def match_too_high(write: Write, slot: str, index: int, why: str) -> Violation:
     """Describe a match index that is too high. The reply that the thread is handling decides what is blamed."""
     text = f"{write.who} set {slot} to {index} {write.when}, but {why}"
     value, decision = Taken(write, flaw=Flaw.VALUE), Taken(write, flaw=Flaw.DECISION)
     if (call := write.reply_at_hand()) is None:
-        return WrongStep(Breach.WRONG_MATCH, text, value)
+        return Violation(Breach.WRONG_MATCH, text, value)
     if call.is_vote_request:
-        return WrongStep(Breach.WRONG_MATCH, text, value, advice=RESET_MATCH)
+        return Violation(Breach.WRONG_MATCH, text, value, advice=RESET_MATCH)
     term = write.state.term
     if call.term != term:
         text += f". The reply answers a request of term {call.term}; {write.who} is in term {term}"
-        return WrongStep(Breach.WRONG_MATCH, text, decision, inputs=(Field.TERM,), advice=OLD_REPLY)
+        return Violation(Breach.WRONG_MATCH, text, decision, inputs=(Field.TERM,), advice=OLD_REPLY)
     if call.accepts(call.reply_fields) is False:
-        return WrongStep(
+        return Violation(
             Breach.WRONG_MATCH, f"{text}. The reply is a refusal; {write.who} is in term {term}", decision
         )
     text += f". The reply answers a request that ends at index {call.covered_index}"
     if index <= call.covered_index:  # the leader has only believed the reply
-        return WrongStep(Breach.WRONG_MATCH, text, Taken(write, flaw=Flaw.UNKNOWN), advice="")
-    return WrongStep(Breach.WRONG_MATCH, text, value)
+        return Violation(Breach.WRONG_MATCH, text, Taken(write, flaw=Flaw.UNKNOWN), advice="")
+    return Violation(Breach.WRONG_MATCH, text, value)
 
 
 @rule(Field.TERM, Field.MATCH, certainty=Certainty.BY_ITSELF)
-def kept_matches(history: History) -> Iterator[WrongStep]:
+def kept_matches(history: History) -> Iterator[Violation]:
     """A leader sets each match index anew after its election."""
     judged: set[tuple[Life, int, int]] = set()
     for place in history.emitted:
@@ -107,7 +107,7 @@ def kept_matches(history: History) -> Iterator[WrongStep]:
                 f"{history.slot_name(Field.MATCH, call.target)} was still {write.new[call.target]} from term "
                 f"{write.state.term} when it sent its first request"
             )
-            yield WrongStep(
+            yield Violation(
                 Breach.MATCH_KEPT, text, Omitted(election, (Field.MATCH,), "^0$"), has_effect=False
             )
 

@@ -14,7 +14,7 @@ from raftkit.invariants.recording.variables import CANDIDATE, FOLLOWER, NOBODY, 
 from raftkit.invariants.rule import Certainty, rule
 from raftkit.invariants.rules.tester import indexes_in_snapshots
 from raftkit.invariants.texts import field_text
-from raftkit.invariants.wrong_step import Taken, WrongStep
+from raftkit.invariants.violation import Taken, Violation
 from raftkit.model import MS
 from raftkit.model import paper_rules as paper
 from raftkit.trace.calls import PaperCall
@@ -48,7 +48,7 @@ class _WrongField(NamedTuple):
 
 
 @rule(Field.TERM)
-def wrong_request(history: History) -> Iterator[WrongStep]:
+def wrong_request(history: History) -> Iterator[Violation]:
     """A request has its sender's own term, entries and commit index."""
     replies: dict[PaperCall, list[Reply]] = defaultdict(list)
     for reply in history.replies(VOTE, APPEND, SNAPSHOT):
@@ -60,12 +60,12 @@ def wrong_request(history: History) -> Iterator[WrongStep]:
             yield _wrong_request(place, call, wrong, has_effect=has_effect)
 
 
-def _wrong_request(place: TraceMark, call: PaperCall, wrong: _WrongField, *, has_effect: bool) -> WrongStep:
+def _wrong_request(place: TraceMark, call: PaperCall, wrong: _WrongField, *, has_effect: bool) -> Violation:
     """Describe a request with a wrong field. A wrong term can break elections, too; other fields only logs."""
     did = f"{place.who} sent {call.kind.value} of term {call.term} to S{call.target} {place.when}"
     keys = call.request.args if type(call.request.args) is dict else ()
     key = next((key for key in keys if type(key) is str and mentions(wrong.names, [key])), None)
-    return WrongStep(
+    return Violation(
         Breach.WRONG_REQUEST,
         f"{did}, but {wrong.text}{_since_then(place, call, wrong)}",
         Taken(place, wrong.names),
@@ -280,7 +280,7 @@ def _wrong_snapshot_end(history: History, call: PaperCall, log: Log) -> _WrongFi
 
 
 @rule(Field.TERM, certainty=Certainty.HINT)
-def after_unread_cut(history: History) -> Iterator[WrongStep]:
+def after_unread_cut(history: History) -> Iterator[Violation]:
     """Yield the first AppendEntries that follows an entry which its sender has discarded for a snapshot.
 
     This is for a Raft with no field for the snapshot's index. After dropping 10 entries it takes positions in its list
@@ -301,7 +301,7 @@ def after_unread_cut(history: History) -> Iterator[WrongStep]:
                 f"S{call.target} a request with prev_log_index {call.named_index}, which is inside that snapshot"
             )
             advice = "include the entries in the snapshot whenever you compute an index"
-            yield WrongStep(Breach.WRONG_REQUEST, text, Taken(place, PREV_INDEX), advice=advice)
+            yield Violation(Breach.WRONG_REQUEST, text, Taken(place, PREV_INDEX), advice=advice)
             return
 
 

@@ -12,14 +12,14 @@ from raftkit.invariants.recording.variables import OF_THE_LOG, Field
 from raftkit.invariants.rule import Certainty, RunSort, rule
 from raftkit.invariants.rules.logs import log_changes, snapshot_index
 from raftkit.invariants.rules.saving import is_save
-from raftkit.invariants.wrong_step import Flaw, Omitted, SaveTrial, Taken, WrongStep
+from raftkit.invariants.violation import Flaw, Omitted, SaveTrial, Taken, Violation
 from raftkit.model import LATE_INDEX_NS
 from raftkit.model.promise import Promise, PromiseKind
 from raftkit.trace import Applied, Persisted, SnapshotApplied, SnapshotTaken
 
 
 @rule(Field.LOG, not_with=RunSort.FILES, certainty=Certainty.HINT)
-def lost_snapshots(history: History) -> Iterator[WrongStep]:
+def lost_snapshots(history: History) -> Iterator[Violation]:
     """Yield the restarts with a shortened log, but without the snapshot that replaces its first entries (Raft §7)."""
     if history.layout.hides_entries:
         return  # the service's indexes are not those of the log
@@ -37,7 +37,7 @@ def lost_snapshots(history: History) -> Iterator[WrongStep]:
 
 
 @rule(Field.LOG, not_with=RunSort.FILES, certainty=Certainty.HINT)
-def saved_before_cut(history: History) -> Iterator[WrongStep]:
+def saved_before_cut(history: History) -> Iterator[Violation]:
     """Yield the saves of a new snapshot with the old log, from which a server has restarted behind its service.
 
     A Raft may keep entries that its snapshot covers, for slow followers. Such a Raft never cuts right at a snapshot.
@@ -63,11 +63,11 @@ def saved_before_cut(history: History) -> Iterator[WrongStep]:
                 f"{save.who} saved a snapshot up to index {index} {save.when}, with a log that still began after index "
                 f"{first.log.base}. It restarted {restart.when} from that snapshot and that log, which do not match"
             )
-            yield WrongStep(Breach.SAVED_BEFORE_CUT, text, _save_and_later_cut(history, save))
+            yield Violation(Breach.SAVED_BEFORE_CUT, text, _save_and_later_cut(history, save))
 
 
 @rule(Field.LOG, not_with=RunSort.FILES, certainty=Certainty.BY_ITSELF)
-def torn_saves(history: History) -> Iterator[WrongStep]:
+def torn_saves(history: History) -> Iterator[Violation]:
     """A server saves a new snapshot together with the log that it has cut for that snapshot."""
     for change, old, new in log_changes(history):
         cut = change.write_of(*OF_THE_LOG)
@@ -82,7 +82,7 @@ def torn_saves(history: History) -> Iterator[WrongStep]:
         # A server that knows where its snapshot ends can finish the cut at a restart. Then its copy has that entry.
         promise = Promise(kind=PromiseKind.ENTRY, server=save.server, term=new.base_term or 0, index=new.base)
         step = _save_and_later_cut(history, save)
-        yield WrongStep(
+        yield Violation(
             Breach.SAVED_BEFORE_CUT, text, step, has_effect=False, trial=SaveTrial(promise, save.line)
         )
 
@@ -167,7 +167,7 @@ def _erasing_save(history: History, restart: TraceMark) -> TraceMark | None:
     return None
 
 
-def _snapshot_erased(restart: TraceMark, save: TraceMark, base: int) -> WrongStep:
+def _snapshot_erased(restart: TraceMark, save: TraceMark, base: int) -> Violation:
     text = (
         f"{save.who} saved an empty snapshot {save.when}, overwriting its snapshot. It restarted {restart.when} with "
         f"no snapshot, and with a log that begins after index {base}"
@@ -176,10 +176,10 @@ def _snapshot_erased(restart: TraceMark, save: TraceMark, base: int) -> WrongSte
         "pass the current snapshot to every save; if you keep the snapshot in a field, restore that field after a "
         "restart"
     )
-    return WrongStep(Breach.SNAPSHOT_NOT_SAVED, text, Taken(save, flaw=Flaw.UNKNOWN), advice=advice)
+    return Violation(Breach.SNAPSHOT_NOT_SAVED, text, Taken(save, flaw=Flaw.UNKNOWN), advice=advice)
 
 
-def _snapshot_not_saved(restart: TraceMark, save: TraceMark, base: int, loaded_index: int) -> WrongStep:
+def _snapshot_not_saved(restart: TraceMark, save: TraceMark, base: int, loaded_index: int) -> Violation:
     """Describe a restart whose snapshot ends before its log begins."""
     snapshot = f"ends at index {loaded_index}" if loaded_index else "is missing"
     text = (
@@ -191,18 +191,18 @@ def _snapshot_not_saved(restart: TraceMark, save: TraceMark, base: int, loaded_i
     change = next((each for each in changes if each.before.log and each.before.log.base != base), None)
     cut = change.move_of_log_start() if change else None
     place = cut if cut and cut.thread != save.thread else save
-    return WrongStep(Breach.SNAPSHOT_NOT_SAVED, text, Taken(place, flaw=Flaw.UNKNOWN))
+    return Violation(Breach.SNAPSHOT_NOT_SAVED, text, Taken(place, flaw=Flaw.UNKNOWN))
 
 
-def cut_without_saved_snapshot(history: History, write: Write, index: int) -> Iterator[WrongStep]:
-    """Yield a wrong step unless a snapshot is saved shortly before or after the write that shortens a log."""
+def cut_without_saved_snapshot(history: History, write: Write, index: int) -> Iterator[Violation]:
+    """Yield a violation unless a snapshot is saved shortly before or after the write that shortens a log."""
     around = write.life.emitted_between(write.at_ns - LATE_INDEX_NS, write.at_ns + LATE_INDEX_NS)
     if any(mark.saves_snapshot for mark in around):
         return
     text = f"{write.who} trimmed its log up to index {index} {write.when}, and gave the persister no snapshot"
     save = next((mark for mark in around if mark.shows(Persisted) and mark.position > write.position), None)
     step = _call_of_save(history, save, write) if save else Omitted(write, SAVES, function=SAVES)
-    yield WrongStep(Breach.SNAPSHOT_NOT_SAVED, text, step, only=Harm.COMPACTION)
+    yield Violation(Breach.SNAPSHOT_NOT_SAVED, text, step, only=Harm.COMPACTION)
 
 
 def _call_of_save(history: History, save: TraceMark, write: Write) -> Taken:

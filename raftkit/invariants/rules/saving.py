@@ -12,7 +12,7 @@ from raftkit.invariants.recording.log import Log
 from raftkit.invariants.recording.variables import NOBODY, OF_THE_LOG, Field, State
 from raftkit.invariants.rule import Certainty, RunSort, rule
 from raftkit.invariants.rules.votes import cannot_count
-from raftkit.invariants.wrong_step import Flaw, Omitted, SaveTrial, Taken, WrongStep
+from raftkit.invariants.violation import Flaw, Omitted, SaveTrial, Taken, Violation
 from raftkit.model.promise import Promise, PromiseKind
 from raftkit.support.text import listed
 from raftkit.trace import Persisted
@@ -28,7 +28,7 @@ def is_save(place: TraceMark) -> bool:
 
 
 @rule(Field.TERM, not_with=RunSort.FILES, certainty=Certainty.BY_ITSELF)
-def promised_unsaved(history: History) -> Iterator[WrongStep]:
+def promised_unsaved(history: History) -> Iterator[Violation]:
     """A server saves its term, its vote and its log before a message relies on them."""
     abstains = _abstains_after_restart(history)
     for life in history.lives:
@@ -41,15 +41,15 @@ def promised_unsaved(history: History) -> Iterator[WrongStep]:
 
 
 @rule(Field.TERM, not_with=RunSort.FILES, certainty=Certainty.HINT)
-def unread_by_saves(history: History) -> Iterator[WrongStep]:
+def unread_by_saves(history: History) -> Iterator[Violation]:
     """Yield the saves whose code seems to leave out term, vote or log. Only the source suggests that."""
     for life in history.lives:
         if (save := life.last_save) and save.stack:
             yield from _left_out_of_save(history, save)
 
 
-def _left_out_of_save(history: History, save: TraceMark) -> Iterator[WrongStep]:
-    """Yield a wrong step for each of term, vote and log that the code of a save never reads."""
+def _left_out_of_save(history: History, save: TraceMark) -> Iterator[Violation]:
+    """Yield a violation for each of term, vote and log that the code of a save never reads."""
     if not any(_statements_saving(history, save, variable) for variable in _HARMS):
         return  # it gets them in a way that the source does not show, such as ``vars(self)``
     for variable, harm in _HARMS.items():
@@ -58,10 +58,10 @@ def _left_out_of_save(history: History, save: TraceMark) -> Iterator[WrongStep]:
                 f"{save.who} saved {save.when}, but the code that persists state does not read "
                 f"{history.name(variable)}"
             )
-            yield WrongStep(Breach.NOT_RESTORED, text, Taken(save, flaw=Flaw.MISSING), only=harm)
+            yield Violation(Breach.NOT_RESTORED, text, Taken(save, flaw=Flaw.MISSING), only=harm)
 
 
-def _not_saved(history: History, place: TraceMark, disk: TraceMark) -> WrongStep | None:
+def _not_saved(history: History, place: TraceMark, disk: TraceMark) -> Violation | None:
     """Return a step if a message of the server's present term relies on a write that came after its last save."""
     call = place.call
     if call is None or place.state.term != call.term:
@@ -155,7 +155,7 @@ def _first_unsaved_index(state: State, saved: State) -> int | None:
     return next((index for index, _ in state.log.lacking_in(saved.log)), None)
 
 
-def _unsaved_write(place: TraceMark, call: PaperCall, saved: State, write: Write) -> WrongStep:
+def _unsaved_write(place: TraceMark, call: PaperCall, saved: State, write: Write) -> Violation:
     """Describe a write that was not saved before the message at ``place`` left the server."""
     what = {
         Field.TERM: f"term {call.term}",
@@ -165,11 +165,11 @@ def _unsaved_write(place: TraceMark, call: PaperCall, saved: State, write: Write
     left = f"{'sent' if place.sent else 'answered'} {call.kind.value} {place.when}"
     text = f"{write.who} set {what} in memory {write.when}, but had not persisted it when it {left}"
     step = Omitted(write, SAVES, function=SAVES, shown_by=is_save, otherwise=write)
-    return WrongStep(Breach.NOT_SAVED, text, step, only=_HARMS[write.variable])
+    return Violation(Breach.NOT_SAVED, text, step, only=_HARMS[write.variable])
 
 
 @rule(Field.TERM, not_with=RunSort.FILES)
-def lost_at_restart(history: History) -> Iterator[WrongStep]:
+def lost_at_restart(history: History) -> Iterator[Violation]:
     """After a restart, a server has the term, the vote and the log that it had saved or promised."""
     previous: dict[int, Life] = {}
     for life in history.lives:
@@ -180,7 +180,7 @@ def lost_at_restart(history: History) -> Iterator[WrongStep]:
         previous[life.server] = life
 
 
-def _lost_since(history: History, before: Life, restart: TraceMark) -> Iterator[WrongStep]:
+def _lost_since(history: History, before: Life, restart: TraceMark) -> Iterator[Violation]:
     """Compare a restarted server with its last save, and with the messages that it sent after that save."""
     save = before.last_save
     saved = save.state if save else before.first
@@ -195,7 +195,7 @@ def _lost_since(history: History, before: Life, restart: TraceMark) -> Iterator[
         harm = Breach.NOT_RESTORED.harm | _HARMS.get(variable, Harm.SAVED_ENTRIES)
         step = _step_that_lost(history, save, restart, variable)
         promise = _broken_promise(history, before, restart.life, variable)
-        yield WrongStep(
+        yield Violation(
             Breach.NOT_RESTORED,
             text,
             step,

@@ -13,24 +13,28 @@ from raftkit.invariants.recording.variables import OF_THE_LOG, Field
 from raftkit.invariants.rule import Certainty, RunSort, rule
 from raftkit.invariants.rules.logs import log_changes
 from raftkit.invariants.rules.saved_snapshots import cut_without_saved_snapshot
-from raftkit.invariants.wrong_step import Flaw, Omitted, Taken, WrongStep, overdue_ns
+from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation, overdue_ns
 from raftkit.trace import SnapshotTaken
 from raftkit.trace.calls import PaperCall
 
 
 @rule(Field.LOG, not_with=RunSort.FILES)
-def wrong_compactions(history: History) -> Iterator[WrongStep]:
+def wrong_compactions(history: History) -> Iterator[Violation]:
     """A snapshot replaces exactly the entries up to its index, and the server keeps the term of the last of them."""
     for change, old, new in log_changes(history):
         has_new_start = (old.base, old.base_term) != (new.base, new.base_term)
         has_snapshot = max(old.base, new.base) > 0
         if has_new_start and has_snapshot:
-            for wrong in _wrong_start(history, change, old, new):
+            for violation in _wrong_start(history, change, old, new):
                 # A log with wrong indexes soon fails a test. If none fails, the fields may rather be misread.
-                yield replace(wrong, may_be_safe=True) if wrong.breach is Breach.WRONG_COMPACTION else wrong
+                yield (
+                    replace(violation, may_be_safe=True)
+                    if violation.breach is Breach.WRONG_COMPACTION
+                    else violation
+                )
 
 
-def _wrong_start(history: History, change: Writes, old: Log, new: Log) -> Iterator[WrongStep]:
+def _wrong_start(history: History, change: Writes, old: Log, new: Log) -> Iterator[Violation]:
     """Check that a log's start moves forward to a snapshot's end, with the right term, and renumbers no entry."""
     write = change.move_of_log_start()
     if write.variable not in OF_THE_LOG:
@@ -38,16 +42,16 @@ def _wrong_start(history: History, change: Writes, old: Log, new: Log) -> Iterat
     did = f"{write.who} moved the start of its log from index {old.base} to {new.base} {write.when}"
     true_term = history.committed_term(new.base, change.position)
     if new.base < old.base:
-        yield WrongStep(Breach.WRONG_COMPACTION, f"{did}, backwards", Taken(write, flaw=Flaw.EXACT))
+        yield Violation(Breach.WRONG_COMPACTION, f"{did}, backwards", Taken(write, flaw=Flaw.EXACT))
     elif new.base not in history.snapshots:
-        yield WrongStep(
+        yield Violation(
             Breach.WRONG_COMPACTION, f"{did}, but no snapshot ends there", Taken(write, flaw=Flaw.VALUE)
         )
     elif new.last > max(old.last, new.base) and not _may_have_got(history, write, new.last):
         # It has dropped too few entries, so the rest have higher indexes now.
         text = f"{did}, and shifted its entries too: its last index grew from {old.last} to {new.last}"
         moved = range(new.base + 1, new.last + 1)
-        yield WrongStep(
+        yield Violation(
             Breach.WRONG_COMPACTION, text, _wrong_or_missing_write(change, Field.LOG), entries=moved
         )
     elif true_term is not None and new.base_term not in (None, true_term):
@@ -58,7 +62,7 @@ def _wrong_start(history: History, change: Writes, old: Log, new: Log) -> Iterat
         step, request = _wrong_or_missing_write(change, keeps_term, "term$"), write.request_at_hand()
         is_installed = request and request.is_snapshot
         advice = "keep the request's last_included_term as the term of that entry" if is_installed else None
-        yield WrongStep(
+        yield Violation(
             Breach.WRONG_SNAPSHOT_TERM, text, step, advice=advice, may_be_safe=not _is_sent(write, new)
         )
 
@@ -84,7 +88,7 @@ def _wrong_or_missing_write(change: Writes, variable: Field, value: str = "") ->
 
 
 @rule(Field.TERM, Field.LOG, certainty=Certainty.HINT)
-def due_compactions(history: History) -> Iterator[WrongStep]:
+def due_compactions(history: History) -> Iterator[Violation]:
     """Yield the service's snapshots that never shorten the log, and the shortened logs that are saved without one."""
     # A Raft may decline some snapshots, such as one beyond its commit index. Then it compacts for others.
     compacts = any(
@@ -99,7 +103,7 @@ def due_compactions(history: History) -> Iterator[WrongStep]:
             text = (
                 f"{got.who} got a snapshot up to index {got.event.index} {got.when}, but did not trim its log"
             )
-            yield WrongStep(Breach.WRONG_COMPACTION, text, Omitted(got, OF_THE_LOG), only=Harm.COMPACTION)
+            yield Violation(Breach.WRONG_COMPACTION, text, Omitted(got, OF_THE_LOG), only=Harm.COMPACTION)
     for change, old, new in log_changes(history):
         if new.base > old.base:
             yield from cut_without_saved_snapshot(history, change.write_of(Field.BASE, Field.LOG), new.base)
@@ -111,7 +115,7 @@ def _is_never_compacted(got: TraceMark, index: int) -> bool:
 
 
 @rule(Field.LOG, certainty=Certainty.BY_ITSELF)
-def tails_behind_snapshots(history: History) -> Iterator[WrongStep]:
+def tails_behind_snapshots(history: History) -> Iterator[Violation]:
     """A follower keeps the entries behind a snapshot only if its log has the snapshot's last entry, with that term."""
     for change, old, new in log_changes(history):
         write = change.write_of(Field.LOG, Field.BASE)
@@ -126,7 +130,7 @@ def tails_behind_snapshots(history: History) -> Iterator[WrongStep]:
                 f"{write.who} installed a snapshot up to index {new.base} with term {request.named_term} {write.when}, "
                 f"and kept its entries up to index {new.last}, although its log {old.text_at(new.base, is_past=True)}"
             )
-            yield WrongStep(
+            yield Violation(
                 Breach.TAIL_KEPT,
                 text,
                 _call_for_leader(history, write),

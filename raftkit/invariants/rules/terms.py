@@ -9,12 +9,12 @@ from raftkit.invariants.recording.history import APPEND, SNAPSHOT, VOTE, History
 from raftkit.invariants.recording.incarnation import Write
 from raftkit.invariants.recording.variables import CANDIDATE, FOLLOWER, Field
 from raftkit.invariants.rule import Certainty, rule
-from raftkit.invariants.wrong_step import ONCE_NS, Flaw, Omitted, Taken, WrongStep, overdue_ns
+from raftkit.invariants.violation import ONCE_NS, Flaw, Omitted, Taken, Violation, overdue_ns
 from raftkit.model import LATE_INDEX_NS
 
 
 @rule(Field.TERM, certainty=Certainty.BY_ITSELF)
-def new_terms(history: History) -> Iterator[WrongStep]:
+def new_terms(history: History) -> Iterator[Violation]:
     """A term never falls, and a follower takes exactly the term that it is told."""
     name = history.name(Field.TERM)
     for change in history.changes:
@@ -24,7 +24,7 @@ def new_terms(history: History) -> Iterator[WrongStep]:
         write = change.lowering(Field.TERM) if new < old else change.write_of(Field.TERM)
         if new < old:
             text = f"{write.who} lowered {name} from {write.old} to {write.new} {write.when}"
-            yield WrongStep(
+            yield Violation(
                 Breach.TERM_WENT_BACK,
                 text,
                 Taken(write, flaw=Flaw.DECISION),
@@ -32,7 +32,7 @@ def new_terms(history: History) -> Iterator[WrongStep]:
             )
         elif change.after.role == FOLLOWER and (heard := _term_overshot(write, old, new)) is not None:
             text = f"{write.who} got term {heard} in a message, and set {name} to {new} {write.when}"
-            yield WrongStep(
+            yield Violation(
                 Breach.TERM_IGNORED, text, Taken(write, flaw=Flaw.VALUE), only=SAFETY, may_be_safe=True
             )
 
@@ -49,7 +49,7 @@ def _term_overshot(write: Write, old: int, new: int) -> int | None:
 
 
 @rule(Field.TERM)
-def terms_in_requests(history: History) -> Iterator[WrongStep]:
+def terms_in_requests(history: History) -> Iterator[Violation]:
     """A server that gets a request of a later term adopts that term, follows, and replies with its own term."""
     for reply in history.replies(VOTE, APPEND, SNAPSHOT):
         # Term 0 is a field that was never set. It matters only where an old leader had to be told, which comes next.
@@ -69,17 +69,17 @@ def _answered_text(reply: Reply) -> str:
     return f"{reply.place.who} answered {reply.place.request_text} {reply.place.when}"
 
 
-def wrong_reply_term(reply: Reply) -> WrongStep | None:
+def wrong_reply_term(reply: Reply) -> Violation | None:
     """Return a step if a reply's term is neither the request's, nor one that the server had in the handler."""
     if reply.term is None or reply.term == reply.call.term:
         return None
     if any(state.term in (reply.term, None) for state in reply.states()):
         return None
     text = f"{_answered_text(reply)} with term {reply.term}, but its term is {reply.place.state.term}"
-    return WrongStep(Breach.WRONG_REPLY_TERM, text, Taken(reply.place, "^term$"))
+    return Violation(Breach.WRONG_REPLY_TERM, text, Taken(reply.place, "^term$"))
 
 
-def _reply_to_leader(reply: Reply) -> Iterator[WrongStep]:
+def _reply_to_leader(reply: Reply) -> Iterator[Violation]:
     """Check that a server adopts a leader's later term, tells an old leader its own, and gives up its candidacy."""
     place, request, call = reply.place, reply.request, reply.call
     term_before, state = request.state.term, place.state
@@ -93,15 +93,15 @@ def _reply_to_leader(reply: Reply) -> Iterator[WrongStep]:
         yield from _later_term_ignored(reply)
     elif hides_own_term:
         text = f"{did} with term {reply.term}, although its own term is {state.term}"
-        yield WrongStep(Breach.WRONG_REPLY_TERM, text, Taken(place, "^term$"), ONCE_NS)
+        yield Violation(Breach.WRONG_REPLY_TERM, text, Taken(place, "^term$"), ONCE_NS)
     elif is_rival_candidate and overdue_ns(place, lambda later: later.role != CANDIDATE):
         step = Omitted(request, (Field.ROLE,), "follow")
-        yield WrongStep(
+        yield Violation(
             Breach.CANDIDATE_WENT_ON, f"{did}, and stayed a candidate in that term", step, ONCE_NS
         )
 
 
-def _later_term_ignored(reply: Reply) -> Iterator[WrongStep]:
+def _later_term_ignored(reply: Reply) -> Iterator[Violation]:
     """Describe a server that stays below its leader's term. That delays; and it is unsafe if it has taken entries.
 
     The server would still obey the leader of its old term, which may overwrite those entries.
@@ -109,5 +109,5 @@ def _later_term_ignored(reply: Reply) -> Iterator[WrongStep]:
     text = f"{_answered_text(reply)}, and stayed in term {reply.place.state.term}"
     step = Omitted(reply.request, (Field.TERM,))
     if reply.is_yes and reply.call.brought_entries:
-        yield WrongStep(Breach.TERM_IGNORED, text, step, only=SAFETY)
-    yield WrongStep(Breach.TERM_IGNORED, text, step, ONCE_NS)
+        yield Violation(Breach.TERM_IGNORED, text, step, only=SAFETY)
+    yield Violation(Breach.TERM_IGNORED, text, step, ONCE_NS)

@@ -10,7 +10,7 @@ from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import TraceMark
 from raftkit.invariants.recording.variables import LEADER, Field, State
 from raftkit.invariants.rule import Certainty, RunSort, rule
-from raftkit.invariants.wrong_step import ONCE_NS, Flaw, Omitted, Taken, WrongStep, overdue_ns
+from raftkit.invariants.violation import ONCE_NS, Flaw, Omitted, Taken, Violation, overdue_ns
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import SnapshotTaken, Started, StateRead
 
@@ -31,11 +31,11 @@ class _Answer(NamedTuple):
     def is_of_start(self) -> bool:
         return self.command_index is not None
 
-    def as_wrong(self, claim: str, step: Taken | Omitted, advice: str | None = None) -> WrongStep:
+    def as_wrong(self, claim: str, step: Taken | Omitted, advice: str | None = None) -> Violation:
         """Describe this answer as wrong, given what it claims and what contradicts that."""
         method = "start()" if self.is_of_start else "get_state()"
         text = f"{self.place.who} said in {method} {self.place.when} that {claim}"
-        return WrongStep(Breach.WRONG_ANSWER, text, step, advice=advice)
+        return Violation(Breach.WRONG_ANSWER, text, step, advice=advice)
 
     def blame_term(self) -> Taken:
         """``get_state`` returns term and role; ``start`` returns index, term and role."""
@@ -47,7 +47,7 @@ class _Answer(NamedTuple):
 
 
 @rule(Field.TERM, not_with=RunSort.SERVICE, certainty=Certainty.HINT)
-def wrong_answer(history: History) -> Iterator[WrongStep]:
+def wrong_answer(history: History) -> Iterator[Violation]:
     """Yield the answers to the tester that contradict every term or role that the server has had lately."""
     last_command_ns = max((start.at_ns for start in history.trace.starts), default=-1)
     for answer in _answers(history):
@@ -103,13 +103,13 @@ def _called_ns(history: History, answer: TraceMark) -> int:
     return first_ns
 
 
-def _denies_leading(answer: _Answer) -> WrongStep:
+def _denies_leading(answer: _Answer) -> Violation:
     """Describe a leader that says it is none. That can only hold a test up."""
     claim = f"it is not the leader, but it is the leader of term {answer.place.state.term}"
     return replace(answer.as_wrong(claim, answer.blame_role(Flaw.REFUSAL)), delay_ns=ONCE_NS, only=DELAY)
 
 
-def _wrong_term_or_role(answer: _Answer, states: list[State]) -> WrongStep | None:
+def _wrong_term_or_role(answer: _Answer, states: list[State]) -> Violation | None:
     """Check an answer's term, and its claim to lead, against the server's recent states."""
     now = answer.place.state
     has_term = answer.leads or not answer.is_of_start  # a refusal of ``start`` may have any term, such as -1
@@ -122,7 +122,7 @@ def _wrong_term_or_role(answer: _Answer, states: list[State]) -> WrongStep | Non
     return None
 
 
-def _wrong_index(answer: _Answer, index: int) -> Iterator[WrongStep]:
+def _wrong_index(answer: _Answer, index: int) -> Iterator[Violation]:
     """Check that ``start`` has put its command at the index that it returns, or that the log gets there later."""
     place, claim = answer.place, f"the command has index {index}"
     # A lab's tester calls Make and Start from one goroutine, and Start may leave the entry to another one.
@@ -142,7 +142,7 @@ def _wrong_index(answer: _Answer, index: int) -> Iterator[WrongStep]:
 
 
 @rule(not_with=RunSort.SERVICE, certainty=Certainty.HINT)
-def indexes_in_snapshots(history: History) -> Iterator[WrongStep]:
+def indexes_in_snapshots(history: History) -> Iterator[Violation]:
     """Yield for each server the first index from ``start`` that its snapshot covers already.
 
     Such a Raft returns ``len(log)`` of a shortened log. This needs no reading of the server's fields.
@@ -164,9 +164,9 @@ def indexes_in_snapshots(history: History) -> Iterator[WrongStep]:
                 break
 
 
-def _index_in_snapshot(place: TraceMark, index: int, covered: int) -> WrongStep:
+def _index_in_snapshot(place: TraceMark, index: int, covered: int) -> Violation:
     """Describe an index from ``start`` that the server's snapshot covers already."""
     text = (
         f"After its snapshot at index {covered}, {place.who} returned index {index} from start() {place.when}"
     )
-    return WrongStep(Breach.WRONG_ANSWER, text, Taken(place, 0), advice=_INDEX)
+    return Violation(Breach.WRONG_ANSWER, text, Taken(place, 0), advice=_INDEX)

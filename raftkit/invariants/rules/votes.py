@@ -11,7 +11,7 @@ from raftkit.invariants.recording.incarnation import END, Place, TraceMark, Writ
 from raftkit.invariants.recording.log import Log
 from raftkit.invariants.recording.variables import CANDIDATE, FOLLOWER, LEADER, OTHER_ROLE, Field
 from raftkit.invariants.rule import Certainty, RunSort, rule
-from raftkit.invariants.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
 from raftkit.trace import RpcReplied, RpcSent
 from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import number
@@ -39,7 +39,7 @@ class CastVote(NamedTuple):
 
 
 @rule(Field.TERM, not_with=RunSort.UNREAD_VOTES)
-def wrong_votes(history: History) -> Iterator[WrongStep]:
+def wrong_votes(history: History) -> Iterator[Violation]:
     """A server grants one vote in its term, to a candidate whose log is at least as up to date as its own."""
     for reply, other_vote in vote_replies(history):
         if reply.is_yes and (wrong := _wrongly_granted(history, reply, other_vote)):
@@ -49,7 +49,7 @@ def wrong_votes(history: History) -> Iterator[WrongStep]:
 
 
 @rule(Field.TERM, certainty=Certainty.HINT)
-def forgotten_votes(history: History) -> Iterator[WrongStep]:
+def forgotten_votes(history: History) -> Iterator[Violation]:
     """Yield each vote that ``votedFor`` lacks at any later moment of its term, even if that can do no harm."""
     for vote in first_votes(history).values():
         if wrong := _forgotten(history, vote):
@@ -57,7 +57,7 @@ def forgotten_votes(history: History) -> Iterator[WrongStep]:
 
 
 @rule(Field.LOG, certainty=Certainty.HINT)
-def blind_votes(history: History) -> Iterator[WrongStep]:
+def blind_votes(history: History) -> Iterator[Violation]:
     """Yield the votes for outdated logs whose requests name no last entry. The candidate's own log tells instead."""
     asked = {
         mark.event.call: mark for mark in history.emitted if type(mark.event) is RpcSent and not mark.call
@@ -74,7 +74,7 @@ def blind_votes(history: History) -> Iterator[WrongStep]:
             did = f"{place.who} voted for S{call.source} in term {call.term} {place.when}"
             text, step = f"{did}, but {_ends_text(own, theirs)}", Taken(place, GRANTED, Flaw.DECISION)
             advice = "vote only if the request shows that the candidate's log is at least as up to date"
-            yield WrongStep(Breach.VOTED_FOR_OUTDATED_LOG, text, step, advice=advice)
+            yield Violation(Breach.VOTED_FOR_OUTDATED_LOG, text, step, advice=advice)
 
 
 def cannot_count(history: History, grant: TraceMark, call: PaperCall) -> bool:
@@ -148,35 +148,35 @@ def _granted_text(reply: Reply) -> str:
     return f"{reply.place.who} voted for S{reply.call.source} in term {reply.call.term} {reply.place.when}"
 
 
-def _wrongly_granted(history: History, reply: Reply, other_vote: CastVote | None) -> WrongStep | None:
+def _wrongly_granted(history: History, reply: Reply, other_vote: CastVote | None) -> Violation | None:
     """Check a granted vote against Figure 2: the term is not old, the log is up to date, and the vote is free."""
     place, call, before = reply.place, reply.call, reply.request.state
     did, decision = _granted_text(reply), Taken(place, GRANTED, Flaw.DECISION)
     if before.term is not None and before.term > call.term:
         if place.state.term == call.term:
-            return None  # it has lowered its term for this request, and that is the wrong step
-        return WrongStep(Breach.OLD_TERM_ACCEPTED, f"{did}, but its own term was {before.term}", decision)
+            return None  # it has lowered its term for this request, and that is the violation
+        return Violation(Breach.OLD_TERM_ACCEPTED, f"{did}, but its own term was {before.term}", decision)
     # A repeated request may get the same answer, although the voter has entries of that very candidate by now.
     is_repeat = before.term == call.term and before.vote in (None, call.source)
     if not is_repeat and True not in up_to_date_outcomes(history, reply):
         text = f"{did}, but {logs_text(history, reply)}"
-        return WrongStep(Breach.VOTED_FOR_OUTDATED_LOG, text, decision, rests_on=(Field.LOG,))
+        return Violation(Breach.VOTED_FOR_OUTDATED_LOG, text, decision, rests_on=(Field.LOG,))
     # A first vote from before a restart is a matter for the rules on saving.
     if other_vote and other_vote.place.life is place.life and before.vote is not None:
         return _voted_twice(history, reply, other_vote)
     stays_in_older_term = before.term is not None and place.state.term == before.term < call.term
     if stays_in_older_term:
         text, step = f"{did}, and stayed in term {before.term}", Omitted(reply.request, (Field.TERM,))
-        return WrongStep(Breach.TERM_IGNORED, text, step, only=Harm.VOTES | Harm.SAVED_TERM)
+        return Violation(Breach.TERM_IGNORED, text, step, only=Harm.VOTES | Harm.SAVED_TERM)
     return None
 
 
-def _voted_twice(history: History, reply: Reply, first: CastVote) -> WrongStep:
-    """Describe a second vote in one term. If the server had forgotten the first one, that is the wrong step."""
+def _voted_twice(history: History, reply: Reply, first: CastVote) -> Violation:
+    """Describe a second vote in one term. If the server had forgotten the first one, that is the violation."""
     place, before = reply.place, reply.request.state
     text = f"{_granted_text(reply)}, although it had voted for S{first.candidate} in that term {first.place.when}"
     wrong = _forgotten(history, first, until=place.position, second_candidate=reply.call.source)
-    wrong = wrong or WrongStep(Breach.VOTED_TWICE, text, Taken(place, GRANTED, Flaw.DECISION))
+    wrong = wrong or Violation(Breach.VOTED_TWICE, text, Taken(place, GRANTED, Flaw.DECISION))
     # A candidate that has given up will never count its own vote. So that vote cannot make a second leader.
     has_given_up = (
         first.candidate == place.server and before.role == FOLLOWER and not history.has_won(place, before)
@@ -188,8 +188,8 @@ def _voted_twice(history: History, reply: Reply, first: CastVote) -> WrongStep:
 
 def _forgotten(
     history: History, vote: CastVote, until: int = END, second_candidate: int | None = None
-) -> WrongStep | None:
-    """Return a wrong step if ``votedFor`` was changed within the term of a vote, or was never set to that vote.
+) -> Violation | None:
+    """Return a violation if ``votedFor`` was changed within the term of a vote, or was never set to that vote.
 
     A change to ``second_candidate`` does not count: that write is the second vote itself.
     """
@@ -200,10 +200,10 @@ def _forgotten(
     undoing = _undoing_write(history, vote, writes)
     if undoing and (second_candidate is None or history.layout.vote_of(undoing.new) != second_candidate):
         text = f"{vote.text}, and changed {name} {undoing.when}, in the same term"
-        return WrongStep(Breach.VOTE_CLEARED, text, Taken(undoing, flaw=Flaw.EXACT))
+        return Violation(Breach.VOTE_CLEARED, text, Taken(undoing, flaw=Flaw.EXACT))
     if _is_never_noted(vote):
         text = f"{vote.text}, but did not set {name} to {history.layout.vote_text(vote.candidate)}"
-        return WrongStep(Breach.VOTE_NOT_NOTED, text, Omitted(start, (Field.VOTE,), "cand|^me$|id$"))
+        return Violation(Breach.VOTE_NOT_NOTED, text, Omitted(start, (Field.VOTE,), "cand|^me$|id$"))
     return None
 
 

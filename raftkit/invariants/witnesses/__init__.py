@@ -36,11 +36,11 @@ from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.rules.requests import COMMIT, TERM
 from raftkit.invariants.rules.votes import term_meant
+from raftkit.invariants.violation import Violation
 from raftkit.invariants.witnesses.by_copy import CopyWitness
 from raftkit.invariants.witnesses.by_harm import second_leader
 from raftkit.invariants.witnesses.by_messages import MessageWitness, first_claims, too_few_votes, two_votes
 from raftkit.invariants.witnesses.vote_guards import may_have_vote_guard
-from raftkit.invariants.wrong_step import WrongStep
 from raftkit.model import paper_rules as paper
 from raftkit.trace.copies import Copies
 
@@ -62,15 +62,15 @@ _OF_LOGS = frozenset(
 )
 
 
-def is_suspicion(wrong: WrongStep) -> bool:
+def is_suspicion(violation: Violation) -> bool:
     """Whether a step needs a witness."""
-    if wrong.breach is Breach.WRONG_REQUEST:
-        return wrong.step.value not in (TERM, COMMIT)
-    if wrong.breach is Breach.VOTE_CLEARED:
-        return not wrong.has_effect  # otherwise the messages show the second vote
-    if wrong.breach in _OF_LEADERS:
-        return wrong.led_term is not None  # otherwise it is a commit that only a leader may make
-    return wrong.breach in _OF_LOGS | _OF_SAVES and wrong.delay_ns is None
+    if violation.breach is Breach.WRONG_REQUEST:
+        return violation.step.value not in (TERM, COMMIT)
+    if violation.breach is Breach.VOTE_CLEARED:
+        return not violation.has_effect  # otherwise the messages show the second vote
+    if violation.breach in _OF_LEADERS:
+        return violation.led_term is not None  # otherwise it is a commit that only a leader may make
+    return violation.breach in _OF_LOGS | _OF_SAVES and violation.delay_ns is None
 
 
 class Witnesses:
@@ -84,34 +84,34 @@ class Witnesses:
             history.trace, copies, empty_index=-1 if history.layout.begins_at_zero else 0
         )
 
-    def proof_of_violation(self, wrong: WrongStep) -> str:
+    def proof_of_violation(self, violation: Violation) -> str:
         """Return in one sentence what shows that any step has broken a rule of safety; empty if nothing does."""
-        if wrong.breach.rule is paper.ONE_VOTE:
-            term = term_meant(wrong.step.place)
-            if term and (second_vote := two_votes(self._trace, wrong.at.server, term)):
+        if violation.breach.rule is paper.ONE_VOTE:
+            term = term_meant(violation.step.place)
+            if term and (second_vote := two_votes(self._trace, violation.at.server, term)):
                 return second_vote
-        if wrong.breach is Breach.VOTED_FOR_OUTDATED_LOG:
-            return self._messages.of_log(wrong, only_unsafe=True)
+        if violation.breach is Breach.VOTED_FOR_OUTDATED_LOG:
+            return self._messages.of_log(violation, only_unsafe=True)
         # A torn save takes back no promise. The suite ``saves`` shows whether a crash there does harm.
-        if not is_suspicion(wrong) or wrong.breach is Breach.SAVED_BEFORE_CUT:
+        if not is_suspicion(violation) or violation.breach is Breach.SAVED_BEFORE_CUT:
             return ""
-        return self.testimony(wrong, only_unsafe=True)
+        return self.testimony(violation, only_unsafe=True)
 
-    def testimony(self, wrong: WrongStep, *, only_unsafe: bool = False) -> str:
+    def testimony(self, violation: Violation, *, only_unsafe: bool = False) -> str:
         """Return in one sentence what supports a suspicion; empty if nothing does."""
-        if wrong.trial is not None:
-            return self._copy.of_save(wrong, wrong.trial, only_unsafe=only_unsafe)
-        if wrong.breach is Breach.VOTE_CLEARED:
+        if violation.trial is not None:
+            return self._copy.of_save(violation, violation.trial, only_unsafe=only_unsafe)
+        if violation.breach is Breach.VOTE_CLEARED:
             # The guard may be where no recording sees it, as in a closure.
             return "" if only_unsafe else self._of_unsaved_clearing
-        of_leader = self._of_leader(wrong)
-        if of_leader or wrong.breach in _OF_LEADERS:
+        of_leader = self._of_leader(violation)
+        if of_leader or violation.breach in _OF_LEADERS:
             return of_leader
-        return self._messages.of_log(wrong, only_unsafe=only_unsafe) or self._copy.of_log(wrong)
+        return self._messages.of_log(violation, only_unsafe=only_unsafe) or self._copy.of_log(violation)
 
-    def has_cleared(self, wrong: WrongStep) -> bool:
+    def has_cleared(self, violation: Violation) -> bool:
         """Whether a clone has shown that a suspected step loses nothing."""
-        return wrong.trial is not None and self._copy.has_cleared(wrong, wrong.trial)
+        return violation.trial is not None and self._copy.has_cleared(violation, violation.trial)
 
     @cached_property
     def _of_unsaved_clearing(self) -> str:
@@ -120,8 +120,8 @@ class Witnesses:
             return ""
         return "a clone without a vote in its term grants one, and no other field guards the vote"
 
-    def _of_leader(self, wrong: WrongStep) -> str:
-        server, term = wrong.at.server, wrong.led_term
+    def _of_leader(self, violation: Violation) -> str:
+        server, term = violation.at.server, violation.led_term
         if term is None or server not in first_claims(self._trace, term):
             return ""
         return too_few_votes(self._trace, server, term) or second_leader(self._trace, server, term)

@@ -4,7 +4,7 @@ from collections import Counter
 from functools import cached_property
 
 from raftkit.invariants.breaches import Breach
-from raftkit.invariants.wrong_step import SaveTrial, WrongStep
+from raftkit.invariants.violation import SaveTrial, Violation
 from raftkit.model import seconds
 from raftkit.model.promise import Promise, PromiseKind
 from raftkit.trace import Event, Persisted, RpcReplied, ServerCrashed, ServerCreated
@@ -47,14 +47,14 @@ class CopyWitness:
             self._said[promise, line] = self._trial.testimony(promise, line)
         return self._said.get((promise, line), SILENCE)
 
-    def of_save(self, wrong: WrongStep, trial: SaveTrial, *, only_unsafe: bool = False) -> str:
+    def of_save(self, violation: Violation, trial: SaveTrial, *, only_unsafe: bool = False) -> str:
         """Say how a disk lacks what was promised. A copy that keeps a promise clears all steps of the same code."""
         promise = trial.promise
-        if self.has_cleared(wrong, trial):
+        if self.has_cleared(violation, trial):
             return ""
-        testimony = self._ask(wrong.breach, promise, trial.line)
+        testimony = self._ask(violation.breach, promise, trial.line)
         if testimony.is_kept:
-            self._cleared.add(_code_of(wrong, promise))
+            self._cleared.add(_code_of(violation, promise))
         elif testimony.is_kept is None and promise.is_plainly_unsaved:
             if only_unsafe and promise.kind is PromiseKind.VOTE:
                 return ""  # a server that abstains after a restart need not save its vote
@@ -67,25 +67,25 @@ class CopyWitness:
         first = self._trace.all(ServerCreated)[0]
         return self._trial is not None and self._trial.grants_free_vote(first.server, self._trace.line(first))
 
-    def has_cleared(self, wrong: WrongStep, trial: SaveTrial) -> bool:
+    def has_cleared(self, violation: Violation, trial: SaveTrial) -> bool:
         """Whether a copy has kept its promise after a step of the same code."""
-        return _code_of(wrong, trial.promise) in self._cleared
+        return _code_of(violation, trial.promise) in self._cleared
 
-    def of_log(self, wrong: WrongStep) -> str:
+    def of_log(self, violation: Violation) -> str:
         """Say how the first save after a step lacks an entry that its server has acknowledged.
 
         The last save before the step must not lack one already. Otherwise the copy would show some other mistake.
         """
-        server, line = wrong.at.server, wrong.step.place.line
+        server, line = violation.at.server, violation.step.place.line
         later_line = self._line_when_saved_and_answered(server, line)
         promise = self._owed_entry(server, later_line)
         if promise is None:
             return ""
-        text = self._ask(wrong.breach, promise, later_line).text
-        earlier_line = wrong.at.line
+        text = self._ask(violation.breach, promise, later_line).text
+        earlier_line = violation.at.line
         earlier_promise = self._owed_entry(server, earlier_line)
         if not text or (
-            earlier_promise and not self._ask(wrong.breach, earlier_promise, earlier_line).is_kept
+            earlier_promise and not self._ask(violation.breach, earlier_promise, earlier_line).is_kept
         ):
             return ""
         at_ns = self._trace.events[later_line - 1].at_ns
@@ -137,8 +137,8 @@ class CopyWitness:
         return Promise(kind=PromiseKind.ENTRY, server=server, term=term, index=index)
 
 
-def _code_of(wrong: WrongStep, promise: Promise) -> object:
-    return wrong.step.place.stack, promise.kind, promise.is_plainly_unsaved
+def _code_of(violation: Violation, promise: Promise) -> object:
+    return violation.step.place.stack, promise.kind, promise.is_plainly_unsaved
 
 
 def _acknowledged_entry(handling: Handling) -> tuple[int, int] | None:

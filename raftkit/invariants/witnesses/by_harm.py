@@ -1,8 +1,8 @@
 """Harm to the very entry or term that a step is about."""
 
 from raftkit.invariants.recording.history import History
+from raftkit.invariants.violation import Violation
 from raftkit.invariants.witnesses.by_messages import first_claims
-from raftkit.invariants.wrong_step import WrongStep
 from raftkit.model import Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
@@ -20,34 +20,34 @@ def second_leader(trace: RunHistory, server: int, term: int) -> str:
     return f"S{others[0]} was also the leader of term {term}" if others else ""
 
 
-def harm_done(failure: Failure, wrong: WrongStep, history: History) -> str:
+def harm_done(failure: Failure, violation: Violation, history: History) -> str:
     """Say that a check has failed at the very entry or term that a step has spoiled; empty if none has.
 
     The sentence does not say that the test failed: in a finding, the test passed, and the check is one of raftkit's.
     """
     if not _has_seen_wrong_value(failure):
         return ""
-    if wrong.entries and failure.index is not None and history.layout.counts_commands:
-        is_that_entry = failure.index in wrong.entries
+    if violation.entries and failure.index is not None and history.layout.counts_commands:
+        is_that_entry = failure.index in violation.entries
         return f"a check found an error at the same entry, index {failure.index}" if is_that_entry else ""
-    is_about_a_term = wrong.led_term is not None or wrong.breach.rule in _OF_A_TERM
-    if is_about_a_term and failure.term == (wrong.led_term or wrong.step.place.state.term):
+    is_about_a_term = violation.led_term is not None or violation.breach.rule in _OF_A_TERM
+    if is_about_a_term and failure.term == (violation.led_term or violation.step.place.state.term):
         return f"a check found an error in the same term, {failure.term}" if failure.term else ""
     return ""
 
 
-def may_have_harmed(failure: Failure, wrong: WrongStep, history: History) -> bool:
+def may_have_harmed(failure: Failure, violation: Violation, history: History) -> bool:
     """Whether a test has seen a wrong value at the server or in the term of a step. That is enough for a hint."""
     if not _has_seen_wrong_value(failure):
         return False
-    if wrong.entries and failure.index is not None and history.layout.counts_commands:
-        return failure.index in wrong.entries
-    if failure.term is not None and failure.term == (wrong.led_term or wrong.step.place.state.term):
+    if violation.entries and failure.index is not None and history.layout.counts_commands:
+        return failure.index in violation.entries
+    if failure.term is not None and failure.term == (violation.led_term or violation.step.place.state.term):
         return True
     if not failure.servers:  # a course's tester does not always name the server
         return _is_about_applying(failure)
     senders = _senders_of_snapshots(history.trace, failure) if rule_of(failure.kind) is paper.SNAPSHOT else []
-    return wrong.at.server in (*failure.servers, *senders)
+    return violation.at.server in (*failure.servers, *senders)
 
 
 def _has_seen_wrong_value(failure: Failure) -> bool:

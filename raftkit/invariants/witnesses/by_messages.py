@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from functools import cached_property
 
 from raftkit.invariants.recording.incarnation import TraceMark
+from raftkit.invariants.violation import Violation, servers_text
 from raftkit.invariants.witnesses.contradictions import Contradiction, find_contradiction
-from raftkit.invariants.wrong_step import WrongStep, servers_text
 from raftkit.model import seconds
 from raftkit.support.text import pluralize
 from raftkit.trace import Event, Started, StateRead
@@ -99,16 +99,16 @@ class MessageWitness:
             if contradiction := find_contradiction(self._trace, event, log):
                 yield contradiction
 
-    def of_log(self, wrong: WrongStep, *, only_unsafe: bool = False) -> str:
+    def of_log(self, violation: Violation, *, only_unsafe: bool = False) -> str:
         """Say how the server contradicts itself about the entries of a step, from that step on; or nothing."""
-        for contradiction in self._contradictions.get(wrong.at.server, ()):
-            if self._is_about(contradiction, wrong) and not (only_unsafe and contradiction.may_be_safe):
-                return _sentence(contradiction, wrong.at.who)
-        return self._of_misplaced_command(wrong)
+        for contradiction in self._contradictions.get(violation.at.server, ()):
+            if self._is_about(contradiction, violation) and not (only_unsafe and contradiction.may_be_safe):
+                return _sentence(contradiction, violation.at.who)
+        return self._of_misplaced_command(violation)
 
-    def _of_misplaced_command(self, wrong: WrongStep) -> str:
+    def _of_misplaced_command(self, violation: Violation) -> str:
         """Say that a request has a command at another index than ``start`` has given it."""
-        place = wrong.step.place
+        place = violation.step.place
         call = place.sent if isinstance(place, TraceMark) else None
         if call is None or self._trace.has_own_indexes:
             return ""
@@ -121,13 +121,13 @@ class MessageWitness:
                 return f"start() returned index {indexes[0]} for the command that this request has at index {index}"
         return ""
 
-    def _is_about(self, contradiction: Contradiction, wrong: WrongStep) -> bool:
+    def _is_about(self, contradiction: Contradiction, violation: Violation) -> bool:
         line = self._trace.line(contradiction.step)
-        if wrong.is_message:
-            return line == wrong.step.place.line
-        if line <= wrong.at.line:
+        if violation.is_message:
+            return line == violation.step.place.line
+        if line <= violation.at.line:
             return False
-        entries, indexes = wrong.entries, contradiction.indexes
+        entries, indexes = violation.entries, contradiction.indexes
         return entries is None or max(entries.start, indexes.start) < min(entries.stop, indexes.stop)
 
 

@@ -27,7 +27,7 @@ def finding_counts(words: Iterable[str]) -> list[str]:
 class ReportedFinding:
     """One defect, and the run that shows it. Its ``folder`` may not be written yet.
 
-    ``count`` runs had it, ``among`` those that could show it: a run without fields cannot show a wrong step.
+    ``count`` runs had it, ``among`` those that could show it: a run without fields cannot show a violation.
     ``condition`` is the harsh condition of the run that shows it, if it had one. A finding that ``is_confirmed`` is a
     safety violation, and ``fails_command``. With ``--fail-on-warnings``, every finding does.
     """

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from raftkit.explain.server_names import short_headline
-from raftkit.model import WRONG_STEP
+from raftkit.model import INVARIANT_VIOLATION
 from raftkit.model.harshness import Harshness
 from raftkit.report.checks.check_summary import UNCONFIRMED, VIOLATION, CheckSummary, ReportedFinding
 from raftkit.report.defects import Defect, defect_key, findings_in
@@ -37,7 +37,7 @@ def finding_reason(finding: ReportedFinding) -> str:
     """Return ``S2 became leader with too few votes (election.go:88)``."""
     failure, what = finding.record.failure, shorten(headline(finding.record), LONGEST_HEADLINE)
     # After Ctrl-C, a finding may have only its kind and its summary.
-    is_broken_rule = failure.kind == WRONG_STEP or failure.any_evidence.rule_broken_ns is not None
+    is_broken_rule = failure.kind == INVARIANT_VIOLATION or failure.any_evidence.rule_broken_ns is not None
     if not (is_broken_rule or finding.is_from_suite) and not (failure.code and failure.code.headline):
         # Slow places excuse a run that is only late. So one that reaches the limit and counts was proved to be stuck.
         is_stuck = finding.condition is not None and failure.kind == "TestLimitExceeded"
@@ -79,9 +79,9 @@ def finding_head(finding: ReportedFinding, width: int, runs: int | None = None) 
 def finding_report(finding: ReportedFinding, runs: int, width: int, detail: Detail = WHOLE) -> list[str]:
     """Return all that a summary says of a finding."""
     failure = finding.record.failure
-    head_has_title = failure.kind == WRONG_STEP and short_headline(failure.summary) in finding_sentence(
-        finding
-    )
+    head_has_title = failure.kind == INVARIANT_VIOLATION and short_headline(
+        failure.summary
+    ) in finding_sentence(finding)
     return [
         *finding_head(finding, width, runs),
         *short_report(finding.record, width, detail, has_title=not head_has_title),

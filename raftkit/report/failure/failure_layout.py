@@ -140,7 +140,7 @@ def evidence_rows(record: ReportedResult) -> list[tuple[str, str]]:
 
 
 def other_steps(failure: Failure) -> list[str]:
-    """Return the other wrong steps of a run, without those that are told as its cause or as findings."""
+    """Return the other violations of a run, without those that are told as its cause or as findings."""
     if (known := failure.explanation) is None:
         return []
     told = [known.broken_by, known.added_hint, *(step.text for step in known.findings)]
@@ -165,7 +165,7 @@ def _findings(record: ReportedResult, room: int, width: int | None) -> list[str]
 
 
 def code_lines(code: Code | None, implementation: str, label: str, width: int | None) -> list[str]:
-    """Return the place of the wrong step after a label, with a path that opens from here, and the source below it."""
+    """Return the place of the violation after a label, with a path that opens from here, and the source below it."""
     if code is None:
         return []
     code = with_paths(code, implementation, relative_path)
@@ -243,13 +243,13 @@ def _story(failure: Failure, room: int, width: int | None) -> list[str]:
         return []
     rule = _row("rule", _prose(f"{explanation.source}: {explanation.rule}", room))
     lines = []
-    for title, moments in zip(("what led to it", "what followed"), _around_wrong_step(failure), strict=True):
+    for title, moments in zip(("what led to it", "what followed"), _around_violation(failure), strict=True):
         told = [line for moment in _ends(moments) for line in _moment_lines(moment, room, width)]
         lines += [f"  {title}", *told] if told else []
     return [*lines, rule]
 
 
-def _around_wrong_step(failure: Failure) -> tuple[Sequence[ExplanationStep], Sequence[ExplanationStep]]:
+def _around_violation(failure: Failure) -> tuple[Sequence[ExplanationStep], Sequence[ExplanationStep]]:
     """Split the story at the step whose code is shown. A sentence about the whole run goes with the later events."""
     assert failure.explanation is not None
     moments, step_line = failure.explanation.moments, failure.explanation.cause_line

@@ -49,7 +49,7 @@ def with_crashes(states: Iterable[ServerState], events: Iterable[Event]) -> list
 
 
 def server_logs(trace: Path, failure: Failure, width: int | None) -> list[str]:
-    """Return the servers' fields and logs after the wrong step, else at the end; nothing if none were recorded."""
+    """Return the servers' fields and logs after the violation, else at the end; nothing if none were recorded."""
     if not (states := read_states(trace)):
         return []
     try:

@@ -1,6 +1,6 @@
 """A failure in a few lines: what broke, who caused it and when, where to look, and the command that repeats it.
 
-If the last screen is too small, it leaves things out in this order. First go other wrong steps, and the rows ``test``
+If the last screen is too small, it leaves things out in this order. First go other violations, and the rows ``test``
 and ``assumes``. Then go the lines of code beyond seven, the end of the list of defects, the ``fields``, further lines
 of code, and the names of the tests. Last, the cause loses its final sentences. The marked line, the ``stack`` and the
 broken rule in the row ``try`` stay.
@@ -67,7 +67,7 @@ NOT_THE_CAUSE = "possibly unrelated"
 LAST_WORDS = 2
 """Printed lines that are shown beside an excerpt."""
 UNRELATED = "BrokenRule"
-"""Stands for the kind of failure in the report of a wrong step that has caused none."""
+"""Stands for the kind of failure in the report of a violation that has caused none."""
 ASSUMES = "that raftkit guessed the meaning of your fields correctly; see `raftkit why`"
 _SENTENCE_END = re.compile(r"\. (?=[A-Z`])")
 
@@ -83,7 +83,7 @@ class Detail:
         source: Lines of source, the most telling ones.
         fields: Facts about fields.
         has_fields_beside_advice: Whether a report with a rule shows them, too. Without one, they are its best lead.
-        has_extras: Whether to show what does not change the next step, such as other wrong steps.
+        has_extras: Whether to show what does not change the next step, such as other violations.
         has_tests: Whether to name the tests that have the defect.
         has_context: Whether to show the rows ``test`` and ``assumes``.
     """
@@ -309,7 +309,7 @@ def short_place(failure: Failure) -> str:
 
 
 def has_cause(failure: Failure) -> bool:
-    """Whether a wrong step or a line is known."""
+    """Whether a violation or a line is known."""
     return bool(
         (failure.explanation and failure.explanation.broken_by) or failure.code or own_frames(failure)
     )

@@ -9,7 +9,7 @@
 from collections.abc import Sequence
 
 from raftkit.course.names import rename_tests
-from raftkit.model import WRONG_STEP
+from raftkit.model import INVARIANT_VIOLATION
 from raftkit.report.defects import Defect
 from raftkit.report.failure.advised_commands import advised_commands
 from raftkit.report.failure.short_failure import UNRELATED, headline, short_place
@@ -23,7 +23,7 @@ LONGEST_PLACE = 32
 LONGEST_TEST = 40
 LONGEST_KIND = 32
 SHORTEST_HEADLINE = 16
-_VAGUE_KINDS = ("TestFailed", "CheckFailed", WRONG_STEP, UNRELATED)
+_VAGUE_KINDS = ("TestFailed", "CheckFailed", INVARIANT_VIOLATION, UNRELATED)
 """These say less than even the first words of a headline."""
 
 

@@ -20,7 +20,7 @@ import msgspec
 from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.explain.server_names import short_headline, shown_text
-from raftkit.model import MOST_FIELD_FACTS, WRONG_STEP, Failure
+from raftkit.model import INVARIANT_VIOLATION, MOST_FIELD_FACTS, Failure
 from raftkit.report.failure.crash_rows import code_of, stack_beside_code
 from raftkit.report.failure.decided import NOT_THE_BUG, finding, load_decided, steps
 from raftkit.report.failure.failure_layout import added_hint, other_steps, suite_path
@@ -131,7 +131,7 @@ def _shown(result: Mapping[str, Any] | Path | None) -> dict[str, Any]:
             suite, test = (str(failure["where"].get(name, "")) for name in ("suite", "test"))
             where = failure["where"] | {"suite": suite_path(suite), "test": rename_tests(test)}
             shown["failure"] = failure | {"where": where}
-        if failure.get("kind") == WRONG_STEP:  # it is stored as a failure, but its test has passed
+        if failure.get("kind") == INVARIANT_VIOLATION:  # it is stored as a failure, but its test has passed
             shown["verdict"] = "finding"
     return {name: _cut(value) for name, value in shown.items()}
 

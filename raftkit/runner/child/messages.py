@@ -127,9 +127,9 @@ class Done(msgspec.Struct, frozen=True, tag="done"):
 
 
 class FieldsChecked(msgspec.Struct, frozen=True, tag="fields checked"):
-    """The first wrong step of each kind, how many rules have judged the run, and why not all, if so."""
+    """The first violation of each kind, how many rules have judged the run, and why not all, if so."""
 
-    wrong_steps: tuple[Failure, ...] = ()
+    violations: tuple[Failure, ...] = ()
     blind_spot: str = ""
     rules: int = 0
     has_skipped: bool = False

@@ -12,7 +12,7 @@ A finding is *confirmed* if this holds both for the run that found it, and for a
 import re
 
 from raftkit.course.complaints import is_wrong_at_any_pace
-from raftkit.model import WRONG_STEP, Failure
+from raftkit.model import INVARIANT_VIOLATION, Failure
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.model.stack_text import crash_stack
 from raftkit.report.failure.crash_rows import own_frames
@@ -28,7 +28,7 @@ def is_safety_violation(failure: Failure | None) -> bool:
     """Whether the failure of an extra run has evidence beyond the servers' fields."""
     if failure is None:
         return False
-    if failure.kind == WRONG_STEP:
+    if failure.kind == INVARIANT_VIOLATION:
         return bool(failure.witness)  # the messages or a clone have confirmed what the fields show
     if failure.kind == "TestFailed":
         return is_wrong_at_any_pace(failure)  # a tester that has only waited in vain proves nothing

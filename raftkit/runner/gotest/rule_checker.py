@@ -59,7 +59,7 @@ class RuleChecker:
     def find_step_at(
         self, found_ns: int, kind: str, whole: GoTestRun, run_program: RunProgram
     ) -> Failure | None:
-        """Return the wrong step at a known time, if a run that ends soon after it shows it. That is less to read."""
+        """Return the violation at a known time, if a run that ends soon after it shows it. That is less to read."""
         stop_ns = found_ns + AFTER_STEP_NS[0]
         if stop_ns + SECOND >= whole.ended.lab_ns:
             return None  # the whole run is hardly longer

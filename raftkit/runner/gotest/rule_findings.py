@@ -11,7 +11,7 @@ class RuleCheck:
     """What the trace of a run shows.
 
     Attributes:
-        wrong_steps: One of each kind that the fields show, the confirmed ones first. They have no line yet.
+        violations: One of each kind that the fields show, the confirmed ones first. They have no line yet.
         rules: How many invariants have judged it.
         events: How many events were read.
         has_messages: Whether the oracles could read its messages.
@@ -24,7 +24,7 @@ class RuleCheck:
     """
 
     broken_rule: Failure | None = None
-    wrong_steps: tuple[Failure, ...] = ()
+    violations: tuple[Failure, ...] = ()
     rules: int = 0
     events: int = 0
     has_messages: bool = False
@@ -36,8 +36,8 @@ class RuleCheck:
     late_pauses_ns: int | None = None
 
     def find_step(self, variant: str) -> Failure | None:
-        """Return the wrong step of a kind."""
-        return next((step for step in self.wrong_steps if step.variant == variant), None)
+        """Return the violation of a kind."""
+        return next((step for step in self.violations if step.variant == variant), None)
 
     def not_started(self, why: str) -> Self:
         """Return the check of a run that an error of raftkit has ended at once."""

@@ -1,7 +1,7 @@
 """Which failures of a lab's own tests a second, tapped run can explain, and what that costs.
 
 If a Raft sends over 1,000 RPCs a second until its test fails, the second run ends where that flood begins, provided
-that the test has only waited in vain or counted RPCs, and that this part shows a wrong step.
+that the test has only waited in vain or counted RPCs, and that this part shows a violation.
 
 When a test of a service hangs, the second run usually ends two virtual seconds after the stuck call began, or after
 the tester's last change to the network. A call counts as stuck if, at the test's time limit, it has taken 20 s, or at
@@ -9,7 +9,7 @@ least 2 s and twice as long as any call that returned.
 """
 
 from raftkit.course.complaints import kind_meant
-from raftkit.model import MS, SECOND, WRONG_STEP, Clock, Result
+from raftkit.model import INVARIANT_VIOLATION, MS, SECOND, Clock, Result
 from raftkit.model.evidence import Flood
 from raftkit.model.failure_kinds import Trait, has_trait, is_overdue
 from raftkit.support.explaining_limits import AFTER_STEP_NS
@@ -54,8 +54,8 @@ def early_stops(result: Result) -> list[int]:
 
 
 def stops_after_step(result: Result) -> list[int]:
-    """Return the times at which the second run of a wrong step may end, the earliest first."""
-    if result.failure is None or result.failure.kind != WRONG_STEP:
+    """Return the times at which the second run of a violation may end, the earliest first."""
+    if result.failure is None or result.failure.kind != INVARIANT_VIOLATION:
         return []
     stops = ((result.failure.any_evidence.rule_broken_ns or 0) + after for after in AFTER_STEP_NS)
     return [stop for stop in stops if stop + SECOND < result.lab_ns]

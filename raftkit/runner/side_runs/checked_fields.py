@@ -3,7 +3,7 @@
 import time
 from dataclasses import replace
 
-from raftkit.explain.wrong_steps import failure_of_step
+from raftkit.explain.violations import failure_of_step
 from raftkit.invariants.check import check_fields
 from raftkit.model import Result, Verdict
 from raftkit.runner.child.messages import FieldsChecked
@@ -16,7 +16,7 @@ from raftkit.runner.side_runs.saved_disks import SavedDisks
 
 
 def check_passed(request: RunRequest, passed: Result) -> FieldsChecked:
-    """Return the wrong steps of a run. They have no lines yet, since no statements are recorded."""
+    """Return the violations of a run. They have no lines yet, since no statements are recorded."""
     disks = SavedDisks()
     try:
         recording, events = record_passed(
@@ -27,7 +27,7 @@ def check_passed(request: RunRequest, passed: Result) -> FieldsChecked:
     with progress.reported_by(time.monotonic_ns):  # a long check must not look like a hang
         check = check_fields(recording, events, disks)
     return FieldsChecked(
-        wrong_steps=tuple(map(failure_of_step, check.steps)),
+        violations=tuple(map(failure_of_step, check.steps)),
         blind_spot=check.left_out,
         rules=len(check.rules),
         has_skipped=check.has_skipped,
@@ -36,9 +36,9 @@ def check_passed(request: RunRequest, passed: Result) -> FieldsChecked:
 
 
 def with_sought_step(request: RunRequest, passed: Result) -> Result:
-    """Return the run of a finding as a failure, if it has the wrong step that its mode names."""
+    """Return the run of a finding as a failure, if it has the violation that its mode names."""
     check = check_passed(request, passed)
-    for step in check.wrong_steps:
+    for step in check.violations:
         if step.variant == request.mode.sought_step:
             failure = replace(step, is_watch_deferred=True)
             return replace(

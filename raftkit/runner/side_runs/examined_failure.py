@@ -1,4 +1,4 @@
-"""Examines a run that has failed, and adds the line that took the wrong step to its failure."""
+"""Examines a run that has failed, and adds the line of the violation to its failure."""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -6,7 +6,7 @@ from itertools import islice
 
 from msgspec import structs
 
-from raftkit.model import WRONG_STEP, Result
+from raftkit.model import INVARIANT_VIOLATION, Result
 from raftkit.runner.explaining.examining_limits import is_above_raft, without_line
 from raftkit.runner.explaining.explained import explained
 from raftkit.runner.purpose import ForExplanation
@@ -33,7 +33,7 @@ def examine_failure(request: RunRequest, result: Result) -> Result:
     collector = RecordCollector(purpose)
     disks = SavedDisks()
     try:
-        if result.failure.kind == WRONG_STEP:
+        if result.failure.kind == INVARIANT_VIOLATION:
             return _examine_step(request, purpose, result)
         again, recording = record(request, collector, disks)
     except InvalidRecording:
@@ -43,7 +43,7 @@ def examine_failure(request: RunRequest, result: Result) -> Result:
 
 
 def _examine_step(request: RunRequest, purpose: ForExplanation, result: Result) -> Result:
-    """Record the run until soon after its wrong step. If that does not show it, record as much as the check did."""
+    """Record the run until soon after its violation. If that does not show it, record as much as the check did."""
     for most_events in (*_lengths_after_step(result), request.conditions.most_events):
         recording, events = record_passed(request.under(most_events=most_events), result, purpose)
         if events[-1].at_ns < result.lab_ns:

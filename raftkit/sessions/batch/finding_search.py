@@ -2,8 +2,8 @@
 
 The run that is stored is a repeat with the same seed, and only that confirms a safety violation.
 
-Each kind of mistake is shown by a run in which it comes early. Fields are recorded until a second after the wrong
-step, or longer if that does not show the line. In ``gotest``, the trace ends there, too.
+Each kind of mistake is shown by a run in which it comes early. Fields are recorded until a second after the violation,
+or longer if that does not show the line. In ``gotest``, the trace ends there, too.
 """
 
 import threading

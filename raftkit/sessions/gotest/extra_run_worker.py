@@ -7,7 +7,7 @@ from functools import cached_property
 
 import msgspec
 
-from raftkit.model import WRONG_STEP, RunMode, Verdict
+from raftkit.model import INVARIANT_VIOLATION, RunMode, Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.explaining.safety_violations import is_safety_violation
 from raftkit.runner.gotest.check_names import all_checks
@@ -155,7 +155,7 @@ class ExtraRunWorker:
         if has_stalled or may_be_deadlocked(short.output, self.tests.package.root):
             is_followed = patience.follows_hang or _has_evidence(short)
             return uncut_runs.decide() if is_followed else _without_findings(short)
-        has_finding = short.failure is not None or (check is not None and bool(check.wrong_steps))
+        has_finding = short.failure is not None or (check is not None and bool(check.violations))
         return uncut_runs.decide() if has_finding else short
 
     @cached_property
@@ -174,26 +174,26 @@ def _not_made(extra_run: ExtraRun, change: SourceChanged) -> CheckedRun:
 
 
 def _has_evidence(run: GoTestRun) -> bool:
-    steps = run.check.wrong_steps if run.check else ()
+    steps = run.check.violations if run.check else ()
     return any(map(is_safety_violation, (run.failure, *steps)))
 
 
 def _without_findings(run: GoTestRun) -> GoTestRun:
-    check = run.check and replace(run.check, broken_rule=None, wrong_steps=())
+    check = run.check and replace(run.check, broken_rule=None, violations=())
     return replace(run, ending=None, check=check)
 
 
 def finding_beside_steps(run: GoTestRun) -> FailureSignature | None:
-    """Return what an extra run has shown beside its wrong steps.
+    """Return what an extra run has shown beside its violations.
 
-    After a wrong step, a complaint or a panic is most likely its harm: a follower has deleted an entry, and then
+    After a violation, a complaint or a panic is most likely its harm: a follower has deleted an entry, and then
     rightly refuses the next ones. An oracle's objection stays, and joins the step's finding if it has the same line.
     So does a failure that has the evidence which the steps lack.
     """
-    if run.ending is None or run.failure is None or run.failure.kind == WRONG_STEP:
+    if run.ending is None or run.failure is None or run.failure.kind == INVARIANT_VIOLATION:
         return None
     is_of_oracle = run.failure.any_evidence.rule_broken_ns is not None
-    steps = run.check.wrong_steps if run.check else ()
+    steps = run.check.violations if run.check else ()
     has_only_evidence = is_safety_violation(run.failure) and not any(map(is_safety_violation, steps))
     if steps and not (is_of_oracle or has_only_evidence):
         return None

@@ -108,8 +108,8 @@ class GoTestWorker:
                 remarks = ()
             result = self._result(task, run, remarks)
             check = record_of_check(run, task.mode)
-            if result.verdict.is_failure:  # its own report has the wrong steps
-                check = msgspec.structs.replace(check, wrong_steps=())
+            if result.verdict.is_failure:  # its own report has the violations
+                check = msgspec.structs.replace(check, violations=())
             _write_folder(task, run, result.verdict)
             printed = _output_of(run, SHOWN_BYTES) if self.is_verbose else ""
         return TaskOutcome(
@@ -167,7 +167,7 @@ class GoTestWorker:
 
 
 def record_of_check(run: GoTestRun, mode: RunMode) -> CheckedRun:
-    """Return how much of a run was checked, and its wrong steps."""
+    """Return how much of a run was checked, and its violations."""
     check = run.check
     extent = CheckedRun(
         has_pauses=run.is_harsh,
@@ -180,7 +180,7 @@ def record_of_check(run: GoTestRun, mode: RunMode) -> CheckedRun:
         return extent
     return msgspec.structs.replace(
         extent,
-        wrong_steps=tuple(map(FailureSignature.of, check.wrong_steps)),
+        violations=tuple(map(FailureSignature.of, check.violations)),
         rules=check.rules,
         has_messages=check.has_messages,
         blind_spot=check.blind_spot,

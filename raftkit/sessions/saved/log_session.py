@@ -36,7 +36,7 @@ PIPE_WIDTH = 160
 """Cells of a row where there is no terminal that says how many it has."""
 PEEKED_LINES = 2000
 """Lines of a file that are looked at to see how many servers there are."""
-WRONG_STEP = "FIRST VIOLATION"
+INVARIANT_VIOLATION = "FIRST VIOLATION"
 _ASCII = str.maketrans(
     {"→": "->", "✓": "+", "✗": "!", "…": "...", "│": "|", "┊": ":", "─": "-", "╌": "~", "◆": "*", "◇": "*"}
 )
@@ -90,11 +90,11 @@ def _show(options: LogsOptions) -> int:
     shown = None  # stays so if the reader leaves before the end
     topics: set[str] = set()
     is_paged, at_end = options.pager and not options.follow, _opens_at_failure(source, options.wanted)
-    step = _wrong_step(source, options.wanted) if at_end and is_paged and sys.stdout.isatty() else None
+    step = _violation(source, options.wanted) if at_end and is_paged and sys.stdout.isatty() else None
     heading = "".join(f"{note}\n" for note in options.notes)
     with (
         open_source(source, grows=options.follow) as lines,
-        paged(is_paged, at_end=at_end, at_text=WRONG_STEP if step else "", heading=heading) as write,
+        paged(is_paged, at_end=at_end, at_text=INVARIANT_VIOLATION if step else "", heading=heading) as write,
     ):
         peeked, lines = _peek(lines, 1 if source == STDIN or options.follow else PEEKED_LINES)
         page = _page(options, _servers(peeked))
@@ -119,8 +119,8 @@ def _opens_at_failure(source: str, wanted: LogFilter) -> bool:
         return False
 
 
-def _wrong_step(source: str, wanted: LogFilter) -> Line | None:
-    """A line across the page for the wrong step of a failure. In a long test it may be far from the end."""
+def _violation(source: str, wanted: LogFilter) -> Line | None:
+    """A line across the page for the violation of a failure. In a long test it may be far from the end."""
     failure = load_failure(Path(source).parent).failure if source.endswith(".jsonl") else None
     known = failure.explanation if failure else None
     if known is None or not known.cause_line or known.copy_reply:
@@ -135,7 +135,7 @@ def _wrong_step(source: str, wanted: LogFilter) -> Line | None:
             )
     if at_ns is None or (wanted.to_ns is not None and wanted.to_ns < at_ns):
         return None
-    label = "hint" if known.is_hint else WRONG_STEP
+    label = "hint" if known.is_hint else INVARIANT_VIOLATION
     return Line(at_ns, "TEST", sanitize_line(f"{label}  {known.broken_by}"), LineStyle.FAILURE)
 
 

@@ -271,7 +271,7 @@ class Replay:
 
     @property
     def may_have_missed_finding(self) -> bool:
-        """Whether the run of a finding went another way before its wrong step. Then a pass does not show a fix."""
+        """Whether the run of a finding went another way before its violation. Then a pass does not show a fix."""
         if not self.plan.is_of_finding or self.parting is None or self.parting.is_in_logs:
             return False
         failure = self.plan.kept.failure

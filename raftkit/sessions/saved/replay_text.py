@@ -58,7 +58,7 @@ def _plain(*lines: str) -> list[_Line]:
 
 
 def _code_lines(done: Replay) -> list[_Line]:
-    """The wrong step of the new run. The first run's is the same if neither the files nor the trace have changed."""
+    """The violation of the new run. The first run's is the same if neither the files nor the trace have changed."""
 
     width = open_screen().width
     # `why` opens the recorded failure, and this one may differ.

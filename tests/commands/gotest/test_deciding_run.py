@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftkit.model import SECOND, WRONG_STEP, Clock, Failure, Limits, RunMode, Verdict
+from raftkit.model import INVARIANT_VIOLATION, SECOND, Clock, Failure, Limits, RunMode, Verdict
 from raftkit.model.harshness import Harshness
 from raftkit.runner.gotest.build import BuiltProgram
 from raftkit.runner.gotest.deciding_run import SeedRuns
@@ -22,9 +22,12 @@ LATE = Ending(Verdict.FAILED, Failure(kind="TestFailed", summary="one(1) failed 
 RACE = Ending(Verdict.FAILED, Failure(kind="DataRace", summary="two writes"))
 SKIP = Ending(Verdict.VACUOUS, Failure(kind="Skipped", summary="not today"))
 RULE = {"broken_rule": Failure(kind="VotedTwice", summary="two votes")}
-SUSPECTED = Failure(kind=WRONG_STEP, summary="", variant="first")
+SUSPECTED = Failure(kind=INVARIANT_VIOLATION, summary="", variant="first")
 STEPS = {
-    "wrong_steps": (SUSPECTED, Failure(kind=WRONG_STEP, summary="", variant="second", witness="a clone"))
+    "wrong_steps": (
+        SUSPECTED,
+        Failure(kind=INVARIANT_VIOLATION, summary="", variant="second", witness="a clone"),
+    )
 }
 STALL, LATE_STALL = {"stall": "no leader"}, {"stall": "no leader", "late_pauses_ns": 9 * SECOND}
 CHECKED, HARSH = RunMode(checks_rules=True), RunMode(condition=Harshness.SLOW_PLACES)
@@ -73,7 +76,7 @@ CASES = {
     "a skip": (RunMode(), {"plain": SKIP}, {}, "plain", "Skipped"),
     "a checked pass": (CHECKED, {}, {}, "taps", None),
     "a broken rule": (CHECKED, {}, {"taps": RULE | STEPS}, "taps", "VotedTwice"),
-    "a wrong step": (CHECKED, {}, {"taps": STEPS}, "taps", WRONG_STEP),
+    "a wrong step": (CHECKED, {}, {"taps": STEPS}, "taps", INVARIANT_VIOLATION),
     "a wrong step without evidence": (CHECKED, {}, {"taps": {"wrong_steps": (SUSPECTED,)}}, "taps", None),
     "a failure that taps have caused": (CHECKED, {"taps": LATE}, {}, "taps plain", None),
     "taps that end a run at once": (CHECKED, {"taps": LATE}, {"taps": {"has_messages": False}}, "taps plain", "HarnessFault"),
@@ -149,15 +152,15 @@ def test_a_hunt_without_taps_makes_only_the_slow_run():
         ("third", {}, None),
     ],
 )
-def test_which_wrong_step_fails_a_run(sought, how, found):
+def test_which_violation_fails_a_run(sought, how, found):
     run, _ = decide(RunMode(checks_rules=True, sought_step=sought), {}, {"taps": STEPS}, **how)
     assert (run.failure and run.failure.variant) == found
 
 
 @pytest.mark.parametrize(("witness", "shown"), [("a clone votes again", "whole"), ("", "early")])
 def test_a_finding_keeps_evidence_that_comes_long_after_its_step(witness, shown, monkeypatch):
-    early = Failure(kind=WRONG_STEP, summary="early", variant="first")
-    whole = Failure(kind=WRONG_STEP, summary="whole", variant="first", witness=witness)
+    early = Failure(kind=INVARIANT_VIOLATION, summary="early", variant="first")
+    whole = Failure(kind=INVARIANT_VIOLATION, summary="whole", variant="first", witness=witness)
     monkeypatch.setattr(RuleChecker, "find_step_at", lambda *_: early)
     mode = RunMode(checks_rules=True, sought_step="first")
     run, _ = decide(mode, {}, {"taps": {"wrong_steps": (whole,)}}, purpose=ForFinding(SECOND, bool(witness)))

@@ -97,8 +97,8 @@ def test_a_resent_put_is_blamed_on_its_clerk_also_among_groups(sharded):
     told = test["failure"]["explanation"]
     assert (told["cause"], told["servers"]) == ("denied_retry", [])
     assert "ErrMaybe" in test["failure"]["advice"]
-    wrong_step = list(read_trace(test["trace_file"]))[told["cause_line"] - 1]
-    assert (wrong_step.operation, wrong_step.result) == (told["call"]["operation"], "ErrVersion")
+    violation = list(read_trace(test["trace_file"]))[told["cause_line"] - 1]
+    assert (violation.operation, violation.result) == (told["call"]["operation"], "ErrVersion")
 
 
 @pytest.mark.nightly

@@ -11,7 +11,7 @@ import pytest
 from packages import LAB, needs_go
 from raftkit_command import run_raftkit
 
-from raftkit.model import WRONG_STEP, Failure, Result, Verdict
+from raftkit.model import INVARIANT_VIOLATION, Failure, Result, Verdict
 from raftkit.model.evidence import Evidence
 from raftkit.model.harshness import Harshness
 from raftkit.report.checks.check_summary import ReportedFinding
@@ -40,7 +40,7 @@ def in_go(test):
     ("kind", "summary", "reason"),
     [
         ("TestLimitExceeded", "the test took longer than 120 s", "an extra run got stuck"),
-        (WRONG_STEP, "server 1 forgot its vote", "S1 forgot its vote"),
+        (INVARIANT_VIOLATION, "server 1 forgot its vote", "S1 forgot its vote"),
         ("TestFailed", "term 3 has two leaders", "an extra run failed: term 3 has two leaders"),
     ],
 )
@@ -51,7 +51,9 @@ def test_a_stuck_run_with_slow_places_is_not_called_late(kind, summary, reason):
     assert finding_reason(finding) == reason
 
 
-STEP = Failure(kind=WRONG_STEP, summary="", variant="entry_deleted", evidence=Evidence(rule_broken_ns=1))
+STEP = Failure(
+    kind=INVARIANT_VIOLATION, summary="", variant="entry_deleted", evidence=Evidence(rule_broken_ns=1)
+)
 
 
 @pytest.mark.parametrize(
@@ -65,14 +67,14 @@ STEP = Failure(kind=WRONG_STEP, summary="", variant="entry_deleted", evidence=Ev
         (Failure(kind="TestFailed", summary="apply error"), (replace(STEP, witness="a clone"),), False),
     ],
 )
-def test_the_harm_of_a_wrong_step_is_no_second_finding(failure, steps, is_finding):
+def test_the_harm_of_a_violation_is_no_second_finding(failure, steps, is_finding):
     run = GoTestRun(
         ended=SimpleNamespace(lab_ns=3),
         output=None,
         ending=Ending(Verdict.FAILED, failure),
         histories={},
         program=None,
-        check=RuleCheck(wrong_steps=steps),
+        check=RuleCheck(violations=steps),
     )
     assert bool(finding_beside_steps(run)) is is_finding
 

@@ -36,7 +36,7 @@ def test_it_passes_with_every_check(tmp_path, test):
     result = run_and_explain(request)
     assert (result.verdict, result.not_judged) == (Verdict.PASSED, ())
     check = check_passed(request, result)
-    assert (check.wrong_steps, check.has_skipped) == ((), False)
+    assert (check.violations, check.has_skipped) == ((), False)
 
 
 def test_a_follower_that_ignores_its_leader_fails_among_five(tmp_path):

@@ -297,7 +297,7 @@ OTHER_FORMS = {
 
 @pytest.mark.nightly
 @pytest.mark.parametrize("form", OTHER_FORMS)
-def test_another_form_of_a_wrong_step_leads_to_its_function(form: str, tmp_path: Path) -> None:
+def test_another_form_of_a_violation_leads_to_its_function(form: str, tmp_path: Path) -> None:
     breach, bug = OTHER_FORMS[form]
     run = watch(edited(tmp_path, (bug.old, bug.new)), bug.test, tmp_path, bug.seed)
     assert (run.found_in_recording().name, run.blamed().code.function) == (

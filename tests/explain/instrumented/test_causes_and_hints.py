@@ -43,7 +43,7 @@ def test_a_forbidden_step_is_a_cause_and_its_write_has_the_mark_on_the_smallest_
     assert NO_MAJORITY[1] in "".join(short_report(record, 100, Detail(source=2)))
 
 
-def test_a_delay_is_a_hint_with_an_excerpt_but_no_headline_and_no_wrong_step(tmp_path):
+def test_a_delay_is_a_hint_with_an_excerpt_but_no_headline_and_no_violation(tmp_path):
     record = reported(tmp_path, "TestAgree", NEVER_COMMITS)
     as_json = report_json(record, "error")
     assert {"hint", "code", "?"} <= labels(record)

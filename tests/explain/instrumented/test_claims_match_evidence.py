@@ -262,7 +262,7 @@ def test_an_exception_is_the_cause_if_it_has_skipped_the_step(
 
 
 @pytest.mark.slow
-def test_a_wrong_step_of_a_past_election_does_not_explain_a_missing_commit(tmp_path: Path) -> None:
+def test_a_violation_of_a_past_election_does_not_explain_a_missing_commit(tmp_path: Path) -> None:
     handler = '"""Figure 2, RequestVote RPC, receiver."""\n'
     stays_in_term_0 = (
         handler,

@@ -103,7 +103,7 @@ def test_a_function_that_is_written_and_has_no_effect_is_not_called_unwritten(ol
 
 
 @pytest.mark.slow
-def test_a_wrong_step_before_the_missing_function_is_due_is_reported_by_itself(tmp_path):
+def test_a_violation_before_the_missing_function_is_due_is_reported_by_itself(tmp_path):
     """Nothing is saved either, but no server has restarted."""
     clears = (
         "self.role = FOLLOWER  # a candidate",

@@ -19,7 +19,7 @@ from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.asides import without_asides
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.records import Recording
-from raftkit.invariants.wrong_step import STALL_NS
+from raftkit.invariants.violation import STALL_NS
 from raftkit.model import Failure, Limits, Result, RunMode
 from raftkit.report.failure.short_failure import short_report
 from raftkit.report.reported_result import ReportedResult

@@ -69,7 +69,7 @@ def event_at(page: Any) -> str:
 
 
 @pytest.mark.nightly
-def test_a_failed_run_opens_at_the_wrong_step(open_page, report):
+def test_a_failed_run_opens_at_the_violation(open_page, report):
     """With the messages around it; the failure itself is a click away."""
     page = open_page(report)
     explanation = FAILED["failure"]["explanation"]
@@ -97,7 +97,7 @@ def test_a_stale_read_opens_with_its_beginning_and_has_a_legend(open_page, tmp_p
 
 
 @pytest.mark.nightly
-def test_a_failure_without_a_wrong_step_opens_at_its_end(open_page, example, tmp_path):
+def test_a_failure_without_a_violation_opens_at_its_end(open_page, example, tmp_path):
     """What broke, why, how to repeat it, beside the last 200 ms."""
     explanation = FAILED["failure"]["explanation"] | {"cause_line": 0}
     result = FAILED | {"failure": FAILED["failure"] | {"explanation": explanation}}

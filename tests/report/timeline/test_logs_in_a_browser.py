@@ -42,7 +42,7 @@ def row(page: Any, number: int) -> str:
 
 
 @pytest.mark.nightly
-def test_it_opens_with_the_source_and_the_logs_at_the_wrong_step(open_page, tmp_path):
+def test_it_opens_with_the_source_and_the_logs_at_the_violation(open_page, tmp_path):
     page = open_page(watched(tmp_path, STATES))
     assert "raft.py:12 in vote" in page.inner_text("#answer")
     assert page.inner_text(".source [aria-current]").split()[:5] == [
@@ -77,7 +77,7 @@ def test_the_reader_picks_the_moment(open_page, tmp_path):
 
 
 @pytest.mark.nightly
-def test_a_hint_is_not_called_a_wrong_step(open_page, tmp_path):
+def test_a_hint_is_not_called_a_violation(open_page, tmp_path):
     write_example(trace := tmp_path / "trace.jsonl")
     write_states(trace, STATES)
     hint = FAILED["failure"]["explanation"] | {"is_proved": False}

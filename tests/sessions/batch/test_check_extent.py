@@ -7,7 +7,7 @@ import msgspec
 import pytest
 
 from raftkit.invariants.check import CHECKED_RULES
-from raftkit.model import WRONG_STEP, Failure, Limits, RunMode, Verdict
+from raftkit.model import INVARIANT_VIOLATION, Failure, Limits, RunMode, Verdict
 from raftkit.report.checks.check_extent import CheckExtent
 from raftkit.runner.child.messages import FieldsChecked
 from raftkit.runner.explaining.failure_signature import FailureSignature
@@ -25,7 +25,7 @@ IN_PART = CheckedRun(rules=3, blind_spot="no log")
 MESSAGES = CheckedRun(rules=0, has_messages=True, has_pauses=True)
 NOTHING = CheckedRun(rules=0, has_oracles=False, blind_spot="no Make")
 TESTER = msgspec.structs.replace(NOTHING, has_pauses=True)
-STEP = FailureSignature.of(Failure(kind=WRONG_STEP, summary="cleared", variant="vote"))
+STEP = FailureSignature.of(Failure(kind=INVARIANT_VIOLATION, summary="cleared", variant="vote"))
 
 
 def batch_with(folder, *checks, seeds=10):
@@ -113,15 +113,15 @@ def test_a_batch_that_is_not_to_check_has_no_line(tmp_path):
 
 @pytest.mark.parametrize(("has_finding", "has_failure"), [(True, False), (False, True), (True, True)])
 def test_neither_a_finding_nor_a_failure_hides_the_line(tmp_path, has_finding, has_failure):
-    progress = batch_with(tmp_path, msgspec.structs.replace(IN_PART, wrong_steps=(STEP,) * has_finding))
+    progress = batch_with(tmp_path, msgspec.structs.replace(IN_PART, violations=(STEP,) * has_finding))
     if has_failure:
         broke = FailureSignature.of(Failure(kind="CheckFailed", summary="1 == 2"))
         progress.add(Entry(test="T", seed=1, verdict=Verdict.FAILED, broke=broke))
     assert f"\nchecked 3 of {ALL} state invariants in 1 of the runs: no log\n" in screen_of(progress)
 
 
-def test_the_rate_of_a_wrong_step_leaves_out_the_runs_without_fields(tmp_path):
-    wrong = msgspec.structs.replace(WHOLE, wrong_steps=(STEP,))
+def test_the_rate_of_a_violation_leaves_out_the_runs_without_fields(tmp_path):
+    wrong = msgspec.structs.replace(WHOLE, violations=(STEP,))
     (finding,) = batch_with(tmp_path, wrong, WHOLE, MESSAGES, TESTER).list_findings()
     assert (finding.count, finding.among) == (1, 2)
 

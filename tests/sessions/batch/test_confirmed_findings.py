@@ -11,7 +11,7 @@ import msgspec
 import pytest
 from stress_fakes import asked, entry
 
-from raftkit.model import SECOND, WRONG_STEP, Failure, Remark, Result, Verdict
+from raftkit.model import INVARIANT_VIOLATION, SECOND, Failure, Remark, Result, Verdict
 from raftkit.model.evidence import Evidence
 from raftkit.report.files.github import finding_annotations
 from raftkit.runner.explaining.failure_signature import FailureSignature
@@ -31,14 +31,14 @@ FIRST_SEED = 100
 
 def step(kind="vote_cleared", *, witness="", second=1):
     evidence = Evidence(rule_broken_ns=second * SECOND)
-    return Failure(kind=WRONG_STEP, summary=kind, variant=kind, witness=witness, evidence=evidence)
+    return Failure(kind=INVARIANT_VIOLATION, summary=kind, variant=kind, witness=witness, evidence=evidence)
 
 
 SUSPECTED, PROVED = step(), step(witness="a clone has voted again", second=50)
 
 
 def checked(*steps):
-    return CheckedRun(wrong_steps=tuple(map(FailureSignature.of, steps)), rules=1)
+    return CheckedRun(violations=tuple(map(FailureSignature.of, steps)), rules=1)
 
 
 def batch(folder, *runs, **mode):

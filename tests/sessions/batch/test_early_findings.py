@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 from waiting import wait_for
 
-from raftkit.model import SECOND, WRONG_STEP, Failure, Limits, Result, RunMode, Verdict
+from raftkit.model import INVARIANT_VIOLATION, SECOND, Failure, Limits, Result, RunMode, Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.sessions.batch import finding_search
 from raftkit.sessions.batch.plan.seeds import Seeds
@@ -38,9 +38,9 @@ def findings_of(folder, seconds_by_seed, **mode):
 
 def add_runs(findings, seconds_by_seed):
     for seed, seconds in seconds_by_seed:
-        step = FailureSignature(kind=WRONG_STEP, shape="a", moment_ns=seconds * SECOND)
+        step = FailureSignature(kind=INVARIANT_VIOLATION, shape="a", moment_ns=seconds * SECOND)
         findings.add(
-            Entry(test="T", seed=seed, verdict=Verdict.PASSED, checks=(CheckedRun(wrong_steps=(step,)),))
+            Entry(test="T", seed=seed, verdict=Verdict.PASSED, checks=(CheckedRun(violations=(step,)),))
         )
 
 
@@ -58,7 +58,7 @@ def test_a_late_mistake_is_stored_at_once_and_explained_unless_an_earlier_one_co
     monkeypatch.setattr(finding_search, "complete_folder", lambda folder, *_: stored.append(folder))
 
     def make(task):
-        failure = Failure(kind=WRONG_STEP, summary="", is_watch_deferred=True)
+        failure = Failure(kind=INVARIANT_VIOLATION, summary="", is_watch_deferred=True)
         result = Result(id="T", part="", title="", seed=task.seed, verdict=Verdict.FAILED, failure=failure)
         return TaskOutcome(task=task, result=result)
 

@@ -3,8 +3,8 @@
 import pytest
 
 from raftkit.model import (
+    INVARIANT_VIOLATION,
     SECOND,
-    WRONG_STEP,
     Clock,
     Code,
     Failure,
@@ -144,8 +144,8 @@ def test_the_time_left_does_not_take_the_early_checks_for_the_rule(
 
 def test_the_name_of_a_step_cannot_lead_out_of_the_folder(tmp_path):
     progress = RunProgress(tmp_path, batch(10), 1)
-    step = FailureSignature.of(Failure(kind=WRONG_STEP, summary="", variant="/../../x"))
-    progress.add(Entry(test="T0", seed=0, verdict=Verdict.PASSED, checks=(CheckedRun(wrong_steps=(step,)),)))
+    step = FailureSignature.of(Failure(kind=INVARIANT_VIOLATION, summary="", variant="/../../x"))
+    progress.add(Entry(test="T0", seed=0, verdict=Verdict.PASSED, checks=(CheckedRun(violations=(step,)),)))
     (run,) = progress.findings.first_runs
     assert (tmp_path / run.entry.folder).parent == tmp_path
 

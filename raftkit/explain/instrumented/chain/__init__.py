@@ -1,6 +1,6 @@
-"""Leads back from a failure to the wrong step that has caused it.
+"""Leads back from a failure to the violation that has caused it.
 
-A student's Raft has several bugs, and most wrong steps do no harm. So a step counts only if what it has spoiled was
+A student's Raft has several bugs, and most violations do no harm. So a step counts only if what it has spoiled was
 still wrong when the failure, or the next step on the way there, depended on it::
 
     S2 and S0 apply different commands at index 7      depends on the commit of index 7

@@ -1,4 +1,4 @@
-"""What a wrong step spoils, also by way of steps that are right, and until when."""
+"""What a violation spoils, also by way of steps that are right, and until when."""
 
 from bisect import bisect_right
 from collections.abc import Callable, Iterator
@@ -25,24 +25,24 @@ from raftkit.invariants.recording.incarnation import END, Life, Place, TraceMark
 from raftkit.invariants.recording.log import Log
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rules.requests import COMMIT
-from raftkit.invariants.wrong_step import WrongStep
+from raftkit.invariants.violation import Violation
 from raftkit.model import paper_rules as paper
 from raftkit.trace import RpcDelivered, RpcReplied
 from raftkit.trace.calls import PaperCall
 
 _P = TypeVar("_P", bound=Place)
-_Spoils = Callable[[History, WrongStep], Iterator[Damage]]
+_Spoils = Callable[[History, Violation], Iterator[Damage]]
 
 
-def damage_of(history: History, wrong: WrongStep) -> list[Damage]:
+def damage_of(history: History, violation: Violation) -> list[Damage]:
     """Return what is wrong because of a step."""
-    spoils = _BY_BREACH.get(wrong.breach) or _BY_RULE.get(wrong.breach.rule)
-    return [*spoils(history, wrong)] if spoils and wrong.has_effect else []
+    spoils = _BY_BREACH.get(violation.breach) or _BY_RULE.get(violation.breach.rule)
+    return [*spoils(history, violation)] if spoils and violation.has_effect else []
 
 
-def _term(history: History, wrong: WrongStep) -> Iterator[Damage]:
+def _term(history: History, violation: Violation) -> Iterator[Damage]:
     """A server in a wrong term acts wrongly in each term between that one and the right one."""
-    place, call = wrong.step.place, call_at(wrong.step.place)
+    place, call = violation.step.place, call_at(violation.step.place)
     known = [place.state.term, place.old] if isinstance(place, Write) else [place.state.term]
     if call:
         known += [call.term, call.reply_term]
@@ -59,12 +59,12 @@ def _terms_again(history: History, server: int, terms: range) -> Iterator[Damage
         yield from _rival_leaders(history, server, term)
 
 
-def _vote(history: History, wrong: WrongStep) -> Iterator[Damage]:
-    place, call = wrong.step.place, call_at(wrong.step.place)
+def _vote(history: History, violation: Violation) -> Iterator[Damage]:
+    place, call = violation.step.place, call_at(violation.step.place)
     # A missing write is placed at its request, and there the voter may still be in an older term.
     term = call.term if call and place.shows(RpcDelivered) else place.state.term
-    yield Damage(Value(Part.VOTE, wrong.at.server, only(term)))
-    yield from _rival_leaders(history, wrong.at.server, term or 0)
+    yield Damage(Value(Part.VOTE, violation.at.server, only(term)))
+    yield from _rival_leaders(history, violation.at.server, term or 0)
 
 
 def _rival_leaders(history: History, server: int, term: int) -> Iterator[Damage]:
@@ -76,10 +76,10 @@ def _rival_leaders(history: History, server: int, term: int) -> Iterator[Damage]
         yield from _entries_of_false_leader(history, leader, term)
 
 
-def _leadership(history: History, wrong: WrongStep) -> Iterator[Damage]:
-    place = wrong.step.place
+def _leadership(history: History, violation: Violation) -> Iterator[Damage]:
+    place = violation.step.place
     if isinstance(place, Write) and place.variable is Field.COMMIT:
-        yield from _commit(history, wrong)
+        yield from _commit(history, violation)
         return
     yield Damage(Value(Part.TERM, place.server, only(place.state.term)))
     yield from _entries_of_false_leader(history, place.server, place.state.term or 0)
@@ -105,21 +105,21 @@ def _entries_of_false_leader(history: History, leader: int, term: int) -> Iterat
         )
 
 
-def _exchange(history: History, wrong: WrongStep) -> Iterator[Damage]:
+def _exchange(history: History, violation: Violation) -> Iterator[Damage]:
     """A wrong request, or a wrong yes to one, spoils the election or the entries that it is about."""
-    if (call := any_call_at(history, wrong.step.place)) is None or call.term is None:
+    if (call := any_call_at(history, violation.step.place)) is None or call.term is None:
         return
-    if wrong.breach is Breach.WRONG_REQUEST and wrong.step.value == COMMIT:
+    if violation.breach is Breach.WRONG_REQUEST and violation.step.value == COMMIT:
         # The entries of this request are right, so it excuses no change of a log.
-        unproved = range((wrong.step.place.state.commit or 0) + 1, (call.leader_commit or 0) + 1)
+        unproved = range((violation.step.place.state.commit or 0) + 1, (call.leader_commit or 0) + 1)
         yield Damage(Value(Part.COMMIT, call.target, unproved))
         return
     yield Damage(message(call))
-    if call.is_vote_request or wrong.harm & Harm.VOTES:
+    if call.is_vote_request or violation.harm & Harm.VOTES:
         yield Damage(Value(Part.TERM, call.source, only(call.term)))
         yield from _entries_of_false_leader(history, call.source, call.term)
     if isinstance(call, PaperCall) and not call.is_vote_request:
-        yield from _entries_of_request(history, call, wrong.step.place)
+        yield from _entries_of_request(history, call, violation.step.place)
 
 
 def _entries_of_request(history: History, call: PaperCall, place: Place) -> Iterator[Damage]:
@@ -133,8 +133,8 @@ def _entries_of_request(history: History, call: PaperCall, place: Place) -> Iter
         yield _wrong_start(history, reply)
 
 
-def _entries(history: History, wrong: WrongStep) -> Iterator[Damage]:
-    yield _wrong_log(history, wrong.at.server, wrong.entries or ALL, wrong.step.place.position)
+def _entries(history: History, violation: Violation) -> Iterator[Damage]:
+    yield _wrong_log(history, violation.at.server, violation.entries or ALL, violation.step.place.position)
 
 
 def _wrong_log(history: History, server: int, indexes: range, since: int) -> Damage:
@@ -163,15 +163,15 @@ def _wrong_log(history: History, server: int, indexes: range, since: int) -> Dam
     )
 
 
-def _snapshot(history: History, wrong: WrongStep) -> Iterator[Damage]:
+def _snapshot(history: History, violation: Violation) -> Iterator[Damage]:
     """A wrong cut is over with the next snapshot, or when a leader has replaced the entries that it has moved."""
-    start, moved = _wrong_start(history, wrong.step.place), next(_entries(history, wrong))
+    start, moved = _wrong_start(history, violation.step.place), next(_entries(history, violation))
     yield start._replace(lasts=lambda position: start.lasts(position) and moved.lasts(position))
 
 
-def _saved_snapshot(history: History, wrong: WrongStep) -> Iterator[Damage]:
+def _saved_snapshot(history: History, violation: Violation) -> Iterator[Damage]:
     """A server reads its saved snapshot only when it restarts, or sends it to a follower."""
-    place = wrong.step.place
+    place = violation.step.place
 
     lacks_snapshot = not (isinstance(place, TraceMark) and place.saves_snapshot)
 
@@ -196,9 +196,9 @@ def _wrong_start(history: History, place: Place) -> Damage:
     return Damage(Value(Part.SNAPSHOT, place.server), lasts)
 
 
-def _match(history: History, wrong: WrongStep) -> Iterator[Damage]:
+def _match(history: History, violation: Violation) -> Iterator[Damage]:
     """A match index is wrong until it changes, or until a reply of the follower has confirmed it."""
-    place = wrong.step.place
+    place = violation.step.place
 
     def lasts(peer: int, index: int, position: int) -> bool:
         now = history.state_of(place.server, position)
@@ -220,9 +220,9 @@ def _match(history: History, wrong: WrongStep) -> Iterator[Damage]:
         yield Damage(Value(Part.MATCH, place.server, range(1, index + 1)), partial(lasts, peer, index))
 
 
-def _commit(history: History, wrong: WrongStep) -> Iterator[Damage]:
+def _commit(history: History, violation: Violation) -> Iterator[Damage]:
     """An early commit is wrong until a leader has committed that entry, and none can overwrite it (Raft §5.4.2)."""
-    place = wrong.step.place
+    place = violation.step.place
     index, state = place.state.commit or 0, place.state
 
     def lasts(position: int) -> bool:
@@ -244,13 +244,15 @@ def _commit(history: History, wrong: WrongStep) -> Iterator[Damage]:
     later = _between(place.life.writes[Field.APPLIED], place.position, END)
     counts = takewhile(lambda each: each.new <= index, later)
     if any(each.state.log and each.state.log.last < each.new for each in counts):
-        yield from _until_restart(Part.APPLIED)(history, wrong)  # it has counted entries that it did not have
+        yield from _until_restart(Part.APPLIED)(
+            history, violation
+        )  # it has counted entries that it did not have
 
 
-def _disk(history: History, wrong: WrongStep) -> Iterator[Damage]:
+def _disk(history: History, violation: Violation) -> Iterator[Damage]:
     """What is not saved, or not read back, does further harm only by a restart."""
-    place = wrong.step.place
-    if wrong.breach is not Breach.NOT_SAVED:
+    place = violation.step.place
+    if violation.breach is not Breach.NOT_SAVED:
         yield from (Damage(Value(part, place.server)) for part in (Part.DISK, Part.SAVED_LOG))
     else:
         yield Damage(Value(Part.DISK, place.server, only(place.state.term)))
@@ -260,22 +262,24 @@ def _disk(history: History, wrong: WrongStep) -> Iterator[Damage]:
         elif last_save is None or last_save.position < place.position:
             # While the term is not saved, the rule names only that, and none of the entries.
             yield Damage(Value(Part.SAVED_LOG, place.server))
-    if wrong.lost is None:
+    if violation.lost is None:
         return
     lives = [life for life in history.lives if life.server == place.server and life.born]
     for before, after in pairwise(lives):
         if after.born and after.born.position >= place.position:
-            yield from _lost_at_restart(history, wrong, before, after.born)
+            yield from _lost_at_restart(history, violation, before, after.born)
             return
 
 
-def _lost_at_restart(history: History, wrong: WrongStep, before: Life, restart: Place) -> Iterator[Damage]:
+def _lost_at_restart(
+    history: History, violation: Violation, before: Life, restart: Place
+) -> Iterator[Damage]:
     """Yield what a restart has lost. A save that is missing for a term would have had the log, too."""
     old, new, server = before.state_at(END), restart.life.first, restart.server
-    if wrong.lost in (Field.TERM, Field.VOTE):
+    if violation.lost in (Field.TERM, Field.VOTE):
         first, last = sorted((new.term or 0, old.term or 0))
         yield from _terms_again(history, server, range(first, last + 1))
-        if wrong.breach is Breach.NOT_RESTORED:
+        if violation.breach is Breach.NOT_RESTORED:
             return
     if old.log is None or new.log is None:
         yield Damage(Value(Part.LOG, server))
@@ -292,8 +296,8 @@ def _between(places: list[_P], after: int, until: int) -> Iterator[_P]:
 
 
 def _until_restart(part: Part) -> _Spoils:
-    def spoils(history: History, wrong: WrongStep) -> Iterator[Damage]:
-        life = wrong.at.life
+    def spoils(history: History, violation: Violation) -> Iterator[Damage]:
+        life = violation.at.life
         yield Damage(
             Value(part, life.server), lambda position: history.life_of(life.server, position) is life
         )
@@ -301,11 +305,11 @@ def _until_restart(part: Part) -> _Spoils:
     return spoils
 
 
-def _answer(history: History, wrong: WrongStep) -> Iterator[Damage]:
+def _answer(history: History, violation: Violation) -> Iterator[Damage]:
     if (
-        wrong.at.at_ns >= LastWait(history.trace).began_ns
+        violation.at.at_ns >= LastWait(history.trace).began_ns
     ):  # the steps that rested on older answers have passed
-        yield Damage(Value(Part.ANSWER, wrong.at.server))
+        yield Damage(Value(Part.ANSWER, violation.at.server))
 
 
 _BY_RULE: dict[paper.PaperRule, _Spoils] = {

@@ -1,4 +1,4 @@
-"""What a failure depends on, and what a wrong step does: the values that would excuse it if they were wrong."""
+"""What a failure depends on, and what a violation does: the values that would excuse it if they were wrong."""
 
 from collections.abc import Collection, Iterator
 from itertools import islice
@@ -19,7 +19,7 @@ from raftkit.invariants.harm import Harm
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import END, Place, TraceMark, Write
 from raftkit.invariants.recording.variables import Field
-from raftkit.invariants.wrong_step import WrongStep
+from raftkit.invariants.violation import Violation
 from raftkit.model import Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
@@ -148,16 +148,16 @@ def read_by_vote(history: History, line: int) -> list[StateUse]:
     ]
 
 
-def read_by_step(history: History, wrong: WrongStep) -> list[StateUse]:
-    """Return what a wrong step depends on."""
-    return [StateUse(value, wrong.step.place.position) for value in _inputs(history, wrong)]
+def read_by_step(history: History, violation: Violation) -> list[StateUse]:
+    """Return what a violation depends on."""
+    return [StateUse(value, violation.step.place.position) for value in _inputs(history, violation)]
 
 
-def _inputs(history: History, wrong: WrongStep) -> Iterator[Value]:
+def _inputs(history: History, violation: Violation) -> Iterator[Value]:
     """Follow the flow of data in Figures 2 and 13."""
-    place, rule = wrong.step.place, wrong.breach.rule
+    place, rule = violation.step.place, violation.breach.rule
     server, call = place.server, call_at(place)
-    is_save = rule is paper.PERSISTENCE or wrong.breach in (
+    is_save = rule is paper.PERSISTENCE or violation.breach in (
         Breach.SNAPSHOT_NOT_SAVED,
         Breach.SAVED_BEFORE_CUT,
     )
@@ -171,26 +171,28 @@ def _inputs(history: History, wrong: WrongStep) -> Iterator[Value]:
         yield Value(Part.TERM, server, only(place.state.term))
         return
     yield Value(Part.SNAPSHOT, server)  # each index is counted from the start of the log
-    indexes = _indexes_of(wrong)
+    indexes = _indexes_of(violation)
     if rule in (paper.ORDER, paper.SNAPSHOT):
         yield Value(Part.APPLIED, server)
         only_counts = isinstance(place, Write) and place.variable is Field.APPLIED
-        if not (only_counts or wrong.breach is Breach.SNAPSHOT_WENT_BACK):
+        if not (only_counts or violation.breach is Breach.SNAPSHOT_WENT_BACK):
             yield Value(Part.LOG, server, indexes)
         yield from _snapshots_behind(history, server, place.position)
         if log := place.state.log:  # an early commit is applied like any other, if the log has its entry
             yield Value(Part.COMMIT, server, range(log.last + 1, END))
-    elif wrong.delay_ns is not None:
+    elif violation.delay_ns is not None:
         ends = (call.source, call.target) if call else (server,)
         yield from (Value(part, end) for end in ends for part in (Part.LOG, Part.SNAPSHOT, Part.MATCH))
     elif rule is paper.COMMIT:
         if not _is_miscounted(history, place):
             yield Value(Part.MATCH, server, indexes)
         yield Value(Part.LOG, None, indexes)
-    elif rule is paper.FOLLOWER_COMMIT or (wrong.breach is Breach.ENTRY_DELETED and wrong.may_be_safe):
+    elif rule is paper.FOLLOWER_COMMIT or (
+        violation.breach is Breach.ENTRY_DELETED and violation.may_be_safe
+    ):
         # The follower has believed its leader.
         yield from (Value(Part.COMMIT, None, indexes), Value(Part.LOG, None, indexes))
-    elif wrong.breach is not Breach.ENTRY_DELETED:
+    elif violation.breach is not Breach.ENTRY_DELETED:
         yield Value(Part.LOG, server, indexes)
 
 
@@ -202,11 +204,11 @@ def _is_miscounted(history: History, place: Place) -> bool:
     return not history.quorum.is_majority({place.server, *counted})
 
 
-def _indexes_of(wrong: WrongStep) -> range:
+def _indexes_of(violation: Violation) -> range:
     """Return the indexes of the log that a step is about."""
-    place = wrong.step.place
-    if wrong.entries:
-        return wrong.entries
+    place = violation.step.place
+    if violation.entries:
+        return violation.entries
     if isinstance(place, TraceMark) and type(place.event) is Applied:
         return only(place.event.index)
     if isinstance(place, Write) and place.variable is Field.COMMIT:

@@ -1,4 +1,4 @@
-"""Finds the wrong step nearest to a failure, and goes back from there."""
+"""Finds the violation nearest to a failure, and goes back from there."""
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
@@ -20,7 +20,7 @@ from raftkit.invariants.harm import Harm
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Place, TraceMark, Write
 from raftkit.invariants.recording.program import mentions
-from raftkit.invariants.wrong_step import Flaw, WrongStep
+from raftkit.invariants.violation import Flaw, Violation
 from raftkit.model import Failure
 from raftkit.model.failure_kinds import Trait, has_trait
 
@@ -32,12 +32,12 @@ class Link(NamedTuple):
         is_exact: Whether both are about the same entry, term or value. Otherwise, the step only may have led there.
     """
 
-    step: WrongStep
+    step: Violation
     is_exact: bool
 
 
 class Chains:
-    """The links between the wrong steps of one run, which are given rule by rule, and its failure.
+    """The links between the violations of one run, which are given rule by rule, and its failure.
 
     Args:
         may_be_blamed: Whether a step may be a link. It is asked only about steps that would be one, since it may start
@@ -51,8 +51,8 @@ class Chains:
         self,
         history: History,
         failure: Failure,
-        by_rule: Sequence[list[WrongStep]],
-        may_be_blamed: Callable[[WrongStep], bool],
+        by_rule: Sequence[list[Violation]],
+        may_be_blamed: Callable[[Violation], bool],
     ) -> None:
         self._may_be_blamed = may_be_blamed
         self._history, self._failure, harm = history, failure, harm_of(failure)
@@ -82,36 +82,36 @@ class Chains:
                 return Link(first, all(link.is_exact for link in links) or self._spoils_awaited_entry(first))
         return None
 
-    def _spoils_awaited_entry(self, step: WrongStep) -> bool:
+    def _spoils_awaited_entry(self, step: Violation) -> bool:
         """Whether the entry for which the test has waited is still wrong or missing because of this step."""
         awaited = Standstill(self._history, self._failure).awaited_entry()
         return any(link.is_exact for link in self._spoiling(awaited, [step]))
 
-    def stalls(self) -> list[WrongStep]:
+    def stalls(self) -> list[Violation]:
         """Return the first long delay of each rule, whether or not it explains the failure."""
         standstill = Standstill(self._history, self._failure)
         return [each for steps in self._by_rule for each in standstill.stalls(steps)[:1]]
 
-    def find_source_of_fields(self, place: Place, names: Collection[str]) -> WrongStep | None:
+    def find_source_of_fields(self, place: Place, names: Collection[str]) -> Violation | None:
         """Return the step that has spoiled one of the fields with these names, on which a statement depends."""
         sources = self._spoiling(read_by_statement(self._history, place, names))
         return next((link.step for link in sources if self._may_be_blamed(link.step)), None)
 
-    def steps_before(self, step: WrongStep) -> list[WrongStep]:
+    def steps_before(self, step: Violation) -> list[Violation]:
         """Return the steps from which a step follows, the nearest first."""
         return [link.step for link in self._sources_of(step)]
 
-    def _sources_of(self, step: WrongStep) -> Iterator[Link]:
+    def _sources_of(self, step: Violation) -> Iterator[Link]:
         while link := self._find_source(step):
             yield link
             step = link.step
 
-    def _find_source(self, wrong: WrongStep) -> Link | None:
+    def _find_source(self, violation: Violation) -> Link | None:
         """Return the step that has spoiled something on which this one depends."""
         # Where two rules describe one mistake, the one that speaks of this failure's harm says it better.
-        earlier = (each for each in (*self._suspects, *self._harmless) if _is_before(each, wrong))
-        for link in self._spoiling(read_by_step(self._history, wrong), earlier):
-            if _can_mislead(link.step, wrong) and self._may_be_blamed(link.step):
+        earlier = (each for each in (*self._suspects, *self._harmless) if _is_before(each, violation))
+        for link in self._spoiling(read_by_step(self._history, violation), earlier):
+            if _can_mislead(link.step, violation) and self._may_be_blamed(link.step):
                 return link
         return None
 
@@ -145,13 +145,13 @@ class Chains:
             for link in self._spoiling(read_by_vote(history, known.cause_line)):
                 yield Link(link.step, link.is_exact and not known.is_hint)
 
-    def _at_lines(self, lines: Collection[int]) -> Iterator[WrongStep]:
+    def _at_lines(self, lines: Collection[int]) -> Iterator[Violation]:
         """Yield the steps that are these very events of the trace."""
         for each in self._suspects:
             if isinstance(each.step.place, TraceMark) and each.step.place.line in lines:
                 yield each
 
-    def _spoiling(self, reads: list[StateUse], among: Iterable[WrongStep] | None = None) -> Iterator[Link]:
+    def _spoiling(self, reads: list[StateUse], among: Iterable[Violation] | None = None) -> Iterator[Link]:
         """Yield the steps because of which one of these reads has got a wrong value: direct and exact links first."""
         inexact, indirect = [], []
         for each in self._suspects if among is None else among:
@@ -172,7 +172,7 @@ class Chains:
                 inexact.append(link)
         yield from (*inexact, *indirect)
 
-    def _explains_traces_cause(self, steps: list[WrongStep]) -> bool:
+    def _explains_traces_cause(self, steps: list[Violation]) -> bool:
         """Whether a chain passes through a server that the trace's own cause is about. Otherwise that cause stays."""
         known = self._failure.explanation
         if known is None or not known.cause or not known.servers or known.bare_cause:
@@ -186,27 +186,27 @@ class Chains:
         return not servers.isdisjoint(known.servers)
 
 
-def _is_before(source: WrongStep, effect: WrongStep) -> bool:
+def _is_before(source: Violation, effect: Violation) -> bool:
     """One write can be forbidden, and also be where a delay begins."""
     if effect.delay_ns is not None and source.delay_ns is None:
         return source.at.position <= effect.step.place.position
     return source.at.position < effect.at.position
 
 
-def _can_mislead(source: WrongStep, effect: WrongStep) -> bool:
+def _can_mislead(source: Violation, effect: Violation) -> bool:
     """A wrong ``last_log_term`` does not excuse a second vote: no rule on terms or on one vote reads that field."""
     if source.breach is not Breach.WRONG_REQUEST or source.harm & Harm.VOTES:
         return True
     return not effect.breach.harm & Harm.VOTES
 
 
-def _reads_wrong_part(crash: Origin, wrong: WrongStep) -> bool:
+def _reads_wrong_part(crash: Origin, violation: Violation) -> bool:
     """If only one field of an entry or of a request is wrong, such as its term, the crash has to depend on that."""
-    step = wrong.step
-    if wrong.breach not in (Breach.WRONG_REQUEST, Breach.WRONG_ENTRY, Breach.WRONG_SNAPSHOT_TERM):
+    step = violation.step
+    if violation.breach not in (Breach.WRONG_REQUEST, Breach.WRONG_ENTRY, Breach.WRONG_SNAPSHOT_TERM):
         return True
     return not step.value or mentions(str(step.value), crash.inputs)
 
 
-def _is_request_at_hand(wrong: WrongStep, handler: Place) -> bool:
-    return wrong.breach is Breach.WRONG_REQUEST and call_at(wrong.step.place) is call_at(handler)
+def _is_request_at_hand(violation: Violation, handler: Place) -> bool:
+    return violation.breach is Breach.WRONG_REQUEST and call_at(violation.step.place) is call_at(handler)

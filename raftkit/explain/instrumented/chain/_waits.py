@@ -11,7 +11,7 @@ from raftkit.explain.last_wait import LastWait, is_timeout
 from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import END
-from raftkit.invariants.wrong_step import STALL_NS, WrongStep
+from raftkit.invariants.violation import STALL_NS, Violation
 from raftkit.model import SECOND, Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
@@ -41,7 +41,7 @@ class Standstill:
         self._minds_waste = has_trait(failure.kind, Trait.TRAFFIC)
         self._awaits_leader = not (has_trait(failure.kind, Trait.PROGRESS) and _has_steady_leader(history))
 
-    def delays(self, steps: list[WrongStep]) -> Iterator[WrongStep]:
+    def delays(self, steps: list[Violation]) -> Iterator[Violation]:
         """Yield those steps of one rule that hold up what is awaited, for most of the time."""
         if self._failure.kind == "TermsDiffer":  # one ignored term is enough, if the server still lacks it
             ignored = (each for each in steps if each.breach is Breach.TERM_IGNORED)
@@ -63,7 +63,7 @@ class Standstill:
                 each for each in stalls if each.breach in long and each.delayed_span[1] > self._wait.began_ns
             )
 
-    def stalls(self, steps: list[WrongStep]) -> list[WrongStep]:
+    def stalls(self, steps: list[Violation]) -> list[Violation]:
         """Return the recent delays of one rule that add up to more than a sound design has, the earliest first."""
         recent = [each for each in steps if each.delay_ns and each.delayed_span[1] >= self._since_ns]
         total = Counter[Breach]()
@@ -72,7 +72,7 @@ class Standstill:
         recent.sort(key=lambda each: each.at.position)
         return [each for each in recent if total[each.breach] >= STALL_NS and self._holds_up(each)]
 
-    def _holds_up(self, delay: WrongStep) -> bool:
+    def _holds_up(self, delay: Violation) -> bool:
         if delay.breach.rule in (paper.LOCKS, paper.CONTRACT) or delay.breach is Breach.SILENT_LEADER:
             return True
         if delay.breach.rule in _OF_ELECTIONS:

@@ -9,12 +9,12 @@ from raftkit.invariants.recording.incarnation import END, Write
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import RunSort, rule
 from raftkit.invariants.rules.applying import given_to_service
-from raftkit.invariants.wrong_step import STALL_NS, Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.violation import STALL_NS, Flaw, Omitted, Taken, Violation
 from raftkit.trace import Applied
 
 
 @rule(Field.TERM, not_with=RunSort.SERVICE)
-def not_applied(history: History) -> Iterator[WrongStep]:
+def not_applied(history: History) -> Iterator[Violation]:
     """Yield for each server the first commit, or installed snapshot, that never reaches its service."""
     if not history.layout.counts_commands:
         return  # the service's indexes cannot be held against the log
@@ -29,7 +29,7 @@ def not_applied(history: History) -> Iterator[WrongStep]:
                 break
 
 
-def _not_applied(history: History, commit: Write, index: int, reached: int) -> WrongStep:
+def _not_applied(history: History, commit: Write, index: int, reached: int) -> Violation:
     """Describe a committed index that the service lacks. If ``lastApplied`` has passed it, the send belongs there."""
     life = commit.life
     text = f"{commit.who} committed index {index} {commit.when}, but its service stays at index {reached}"
@@ -42,7 +42,7 @@ def _not_applied(history: History, commit: Write, index: int, reached: int) -> W
         step = replace(step, place=counted)
     else:
         step = replace(step, within_ns=STALL_NS, idle=(commit.at_ns, life.end_ns))
-    return WrongStep(Breach.NOT_APPLIED, text, step, life.end_ns - commit.at_ns)
+    return Violation(Breach.NOT_APPLIED, text, step, life.end_ns - commit.at_ns)
 
 
 def _is_beyond_commit(counted: Write) -> bool:
@@ -53,7 +53,7 @@ def _is_beyond_commit(counted: Write) -> bool:
     return bool(counted.new > max(state.commit, state.log.base))
 
 
-def _counted_too_far(history: History, effect: str, counted: Write) -> WrongStep:
+def _counted_too_far(history: History, effect: str, counted: Write) -> Violation:
     """Blame an entry that the service lacks on the write which has counted it as applied before it was committed."""
     text = (
         f"{effect}. It had set {history.name(Field.APPLIED)} to {counted.new} {counted.when}, "
@@ -61,4 +61,4 @@ def _counted_too_far(history: History, effect: str, counted: Write) -> WrongStep
     )
     advice = "set last_applied to the index of the last entry that was applied"
     delay_ns = counted.life.end_ns - counted.at_ns
-    return WrongStep(Breach.NOT_APPLIED, text, Taken(counted, flaw=Flaw.VALUE), delay_ns, advice=advice)
+    return Violation(Breach.NOT_APPLIED, text, Taken(counted, flaw=Flaw.VALUE), delay_ns, advice=advice)

@@ -8,7 +8,7 @@ from raftkit.invariants.recording.history import APPEND, SNAPSHOT, History
 from raftkit.invariants.recording.incarnation import Life, Place, TraceMark
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import rule
-from raftkit.invariants.wrong_step import STALL_NS, Omitted, WrongStep, overdue_ns, servers_text
+from raftkit.invariants.violation import STALL_NS, Omitted, Violation, overdue_ns, servers_text
 from raftkit.trace.calls import PaperCall
 
 
@@ -20,7 +20,7 @@ def acknowledgements(history: History) -> Iterator[tuple[TraceMark, PaperCall, i
 
 
 @rule(Field.TERM)
-def due_on_leaders(history: History) -> Iterator[WrongStep]:
+def due_on_leaders(history: History) -> Iterator[Violation]:
     """Yield the first entry of each leader's own term that a majority has acknowledged, and that it never commits."""
     # By leader and term, and then by follower: the highest index that it has acknowledged, and that reply.
     acknowledged: dict[tuple[Life, int], dict[int, tuple[int, TraceMark]]] = defaultdict(dict)
@@ -52,13 +52,13 @@ def _match_overdue_ns(place: Place, peer: int, index: int) -> int:
 
 def _match_not_raised(
     history: History, index: int, replies: dict[int, TraceMark], delay_ns: int
-) -> WrongStep | None:
+) -> Violation | None:
     """Explain a missing commit by a follower whose acknowledgement never reached its match index, if there is one."""
     for peer, got in replies.items():
         if _match_overdue_ns(got, peer, index) and _uses_match(history):
             slot = history.slot_name(Field.MATCH, peer)
             text = f"S{peer} acknowledged index {index} {got.when}, but {got.who} did not raise {slot} to it"
-            return WrongStep(Breach.MATCH_NOT_RAISED, text, Omitted(got, (Field.MATCH,)), delay_ns)
+            return Violation(Breach.MATCH_NOT_RAISED, text, Omitted(got, (Field.MATCH,)), delay_ns)
     return None
 
 
@@ -73,7 +73,7 @@ def _uses_match(history: History) -> bool:
 
 def _majority_ignored(
     history: History, got: TraceMark, index: int, followers: set[int], delay_ns: int
-) -> WrongStep:
+) -> Violation:
     """Describe a leader that has had a majority for an index since the reply ``got``, and has not committed it."""
     text = (
         f"{got.who} knew {got.when} that {servers_text({got.server, *followers})} of {history.quorum.size} servers "
@@ -81,11 +81,11 @@ def _majority_ignored(
     )
     idle = got.at_ns, got.at_ns + delay_ns
     step = Omitted(got, (Field.COMMIT,), within_ns=STALL_NS, idle=idle, count=len(followers) + 1)
-    return WrongStep(Breach.MAJORITY_IGNORED, text, step, delay_ns)
+    return Violation(Breach.MAJORITY_IGNORED, text, step, delay_ns)
 
 
 @rule(Field.TERM)
-def commit_ignored(history: History) -> Iterator[WrongStep]:
+def commit_ignored(history: History) -> Iterator[Violation]:
     """Yield the first request in each term that a follower accepts, and whose commit index it never takes over."""
     reported: set[tuple[Life, int]] = set()
     for reply in history.replies(APPEND):
@@ -101,4 +101,4 @@ def commit_ignored(history: History) -> Iterator[WrongStep]:
                 f"{place.who} accepted {place.request_text} {place.when}, which says that index {index} is committed, "
                 f"but did not raise {history.name(Field.COMMIT)} to it"
             )
-            yield WrongStep(Breach.COMMIT_IGNORED, text, Omitted(reply.request, (Field.COMMIT,)), delay_ns)
+            yield Violation(Breach.COMMIT_IGNORED, text, Omitted(reply.request, (Field.COMMIT,)), delay_ns)

@@ -10,7 +10,7 @@ from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import END, Life, Write
 from raftkit.invariants.recording.variables import LEADER, Field
 from raftkit.invariants.rule import rule
-from raftkit.invariants.wrong_step import Flaw, Taken, WrongStep
+from raftkit.invariants.violation import Flaw, Taken, Violation
 from raftkit.model import SECOND, seconds
 
 MANY = 12
@@ -48,7 +48,7 @@ class _Goal(NamedTuple):
 
 
 @rule(Field.TERM)
-def too_slow(history: History) -> Iterator[WrongStep]:
+def too_slow(history: History) -> Iterator[Violation]:
     """Yield the indexes that still moved by one at the end of the run, and had not got where they had to.
 
     A leader that lowers a next index by one for each heartbeat needs 50 seconds to go back 500 entries.
@@ -95,7 +95,7 @@ def _last_single_steps(life: Life, goal: _Goal) -> list[Write]:
     return [*takewhile(lambda write: goal.moved_by(write) == direction, reversed(writes))][::-1]
 
 
-def _too_slow(history: History, goal: _Goal, steps: list[Write]) -> WrongStep:
+def _too_slow(history: History, goal: _Goal, steps: list[Write]) -> Violation:
     """Describe an index that creeps towards its goal by these writes."""
     first, last = steps[0], steps[-1]
     direction, took_ns = goal.moved_by(last), last.at_ns - first.at_ns
@@ -106,7 +106,7 @@ def _too_slow(history: History, goal: _Goal, steps: list[Write]) -> WrongStep:
         f"{goal.before_and_after(last)[1]} since t={seconds(first.at_ns)}. It has to reach {goal.wanted}"
     )
     advice = _ADVICE[goal.variable, direction]
-    return WrongStep(Breach.TOO_SLOW, text, Taken(last, flaw=Flaw.EXACT), took_ns, advice=advice)
+    return Violation(Breach.TOO_SLOW, text, Taken(last, flaw=Flaw.EXACT), took_ns, advice=advice)
 
 
 def _agreed(history: History, leader: Life, peer: int) -> int:

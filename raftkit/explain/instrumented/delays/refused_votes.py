@@ -8,7 +8,7 @@ from raftkit.invariants.recording.incarnation import TraceMark
 from raftkit.invariants.recording.variables import FOLLOWER, LEADER, NOBODY, Field
 from raftkit.invariants.rule import rule
 from raftkit.invariants.rules.votes import GRANTED, logs_text, up_to_date_outcomes, vote_replies
-from raftkit.invariants.wrong_step import ONCE_NS, Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.violation import ONCE_NS, Flaw, Omitted, Taken, Violation
 from raftkit.model import SECOND
 from raftkit.trace import RpcDelivered
 from raftkit.trace.messages import names_a_vote
@@ -20,14 +20,14 @@ _CLEARS = "none|nil|^1$|^no"
 
 
 @rule(Field.TERM)
-def refused_votes(history: History) -> Iterator[WrongStep]:
+def refused_votes(history: History) -> Iterator[Violation]:
     """Yield the refusals of servers that have not voted for another candidate in that term."""
     for reply, other_vote in vote_replies(history):
         if not reply.is_yes and not other_vote and (wrong := _wrongly_refused(history, reply)):
             yield wrong
 
 
-def _wrongly_refused(history: History, reply: Reply) -> WrongStep | None:
+def _wrongly_refused(history: History, reply: Reply) -> Violation | None:
     """Say why a server has refused a vote that it owed: it ignored the term, kept an old vote, or had no reason."""
     if not _owes_vote(history, reply):
         return None
@@ -37,12 +37,12 @@ def _wrongly_refused(history: History, reply: Reply) -> WrongStep | None:
     did = f"{place.who} refused to vote for S{call.source} in term {call.term} {place.when}"
     if state.term < call.term:
         text = f"{did}, and stayed in term {state.term}"
-        return WrongStep(Breach.TERM_IGNORED, text, Omitted(reply.request, (Field.TERM,)), ONCE_NS)
+        return Violation(Breach.TERM_IGNORED, text, Omitted(reply.request, (Field.TERM,)), ONCE_NS)
     if state.vote in (NOBODY, call.source):
         text = (
             f"{did}, although it had not voted for another server in that term; {logs_text(history, reply)}"
         )
-        return WrongStep(Breach.VOTE_REFUSED, text, Taken(place, GRANTED, Flaw.REFUSAL), ONCE_NS)
+        return Violation(Breach.VOTE_REFUSED, text, Taken(place, GRANTED, Flaw.REFUSAL), ONCE_NS)
     term_write, vote_write = (
         life.last_write(Field.TERM, place.position),
         life.last_write(Field.VOTE, place.position),
@@ -52,7 +52,7 @@ def _wrongly_refused(history: History, reply: Reply) -> WrongStep | None:
     if term_write and is_vote_of_earlier_term and state.role == FOLLOWER:
         value = history.layout.vote_text(state.vote)
         text = f"{did}: {history.name(Field.VOTE)} is still {value} from an earlier term"
-        return WrongStep(Breach.VOTE_NOT_CLEARED, text, Omitted(term_write, (Field.VOTE,), _CLEARS), ONCE_NS)
+        return Violation(Breach.VOTE_NOT_CLEARED, text, Omitted(term_write, (Field.VOTE,), _CLEARS), ONCE_NS)
     return None
 
 

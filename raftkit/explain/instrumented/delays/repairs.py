@@ -12,7 +12,7 @@ from raftkit.invariants.recording.log import Log
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import rule
 from raftkit.invariants.rules.requests import PREV_INDEX
-from raftkit.invariants.wrong_step import STALL_NS, Omitted, Taken, WrongStep, overdue_ns
+from raftkit.invariants.violation import STALL_NS, Omitted, Taken, Violation, overdue_ns
 from raftkit.model import seconds
 from raftkit.trace import RpcAnswered
 from raftkit.trace.calls import PaperCall
@@ -30,7 +30,7 @@ class _Refusal(NamedTuple):
 
 
 @rule(Field.TERM)
-def endless_refusals(history: History) -> Iterator[WrongStep]:
+def endless_refusals(history: History) -> Iterator[Violation]:
     """Yield the followers that refuse a leader up to the end of its term, because it never gets back far enough."""
     accepted: dict[tuple[int, int, int], int] = defaultdict(lambda: -1)  # by leader, term and follower
     for reply in history.replies(APPEND):
@@ -86,7 +86,7 @@ def _stays_at_lowest(streak: list[_Refusal]) -> bool:
     return sum(refusal.call.sent_ns > got.at_ns for refusal in streak) >= SEVERAL - 1
 
 
-def _blame_for_refusals(history: History, streak: list[_Refusal]) -> WrongStep:
+def _blame_for_refusals(history: History, streak: list[_Refusal]) -> Violation:
     """Describe endless refusals. They are the follower's fault if its hint leads nowhere, and else the leader's."""
     lowest = min(refusal.call.named_index for refusal in streak[-SEVERAL:])
     got, call = next(refusal for refusal in streak if refusal.call.named_index == lowest)
@@ -97,13 +97,13 @@ def _blame_for_refusals(history: History, streak: list[_Refusal]) -> WrongStep:
     if reply and log and (hint := _useless_hint(call, log)):
         field, index = hint
         text += f". Its refusal asks for index {index}, which is no closer to the point where the logs match"
-        return WrongStep(Breach.USELESS_HINT, text, Taken(reply, f"^{normalize_name(field)}$"), delay_ns)
+        return Violation(Breach.USELESS_HINT, text, Taken(reply, f"^{normalize_name(field)}$"), delay_ns)
     if (other := _last_other_reply(history, got, call.target)) is not None:
         # A leader that repairs a log by a snapshot may well let its heartbeats be refused meanwhile.
         text += f". S{call.target} has also answered requests of another kind, the last one {other.when}"
-        return WrongStep(Breach.REFUSALS_REPEAT, text, Omitted(other, (Field.NEXT,)), delay_ns, advice="")
+        return Violation(Breach.REFUSALS_REPEAT, text, Omitted(other, (Field.NEXT,)), delay_ns, advice="")
     advice = "" if log and lowest < log.base else None  # to go back further into a snapshot does not help
-    return WrongStep(Breach.REFUSALS_REPEAT, text, _step_after_refusal(got, call), delay_ns, advice=advice)
+    return Violation(Breach.REFUSALS_REPEAT, text, _step_after_refusal(got, call), delay_ns, advice=advice)
 
 
 def _last_other_reply(history: History, refusal: TraceMark, peer: int) -> TraceMark | None:
@@ -155,7 +155,7 @@ def _step_after_refusal(got: TraceMark, refused: PaperCall) -> Taken | Omitted:
 
 
 @rule(Field.TERM)
-def next_not_raised(history: History) -> Iterator[WrongStep]:
+def next_not_raised(history: History) -> Iterator[Violation]:
     """Yield the successes after which a leader never moves the next index behind what the follower acknowledged."""
     reported: set[tuple[Life, int, int]] = set()
     for got, call, index in acknowledgements(history):
@@ -167,7 +167,7 @@ def next_not_raised(history: History) -> Iterator[WrongStep]:
             reported.add(key)
             slot = history.slot_name(Field.NEXT, call.target)
             text = f"S{call.target} acknowledged index {index} {got.when}, but {got.who} did not move {slot} beyond it"
-            yield WrongStep(Breach.NEXT_NOT_RAISED, text, Omitted(got, (Field.NEXT,)), delay_ns)
+            yield Violation(Breach.NEXT_NOT_RAISED, text, Omitted(got, (Field.NEXT,)), delay_ns)
 
 
 def _next_overdue_ns(got: TraceMark, peer: int, index: int) -> int:

@@ -7,11 +7,11 @@ from raftkit.invariants.recording.history import APPEND, SNAPSHOT, VOTE, History
 from raftkit.invariants.recording.incarnation import Life, Place
 from raftkit.invariants.recording.variables import CANDIDATE, LEADER, Field
 from raftkit.invariants.rule import rule
-from raftkit.invariants.wrong_step import ONCE_NS, Omitted, WrongStep, overdue_ns, servers_text
+from raftkit.invariants.violation import ONCE_NS, Omitted, Violation, overdue_ns, servers_text
 
 
 @rule(Field.TERM)
-def win_ignored(history: History) -> Iterator[WrongStep]:
+def win_ignored(history: History) -> Iterator[Violation]:
     """Yield the candidates that get the votes of a majority, and do not become the leader of that term."""
     if history.quorum.size == 1:
         yield from _own_vote_ignored(history)
@@ -34,10 +34,10 @@ def win_ignored(history: History) -> Iterator[WrongStep]:
             if silent := {each.target for each in asked if each.is_vote_request and each.answer is None}:
                 text += f". It got no reply from {servers_text(silent)}"
             step = Omitted(got, (Field.ROLE,), "lead", within_ns=delay_ns)
-            yield WrongStep(Breach.WIN_IGNORED, text, step, delay_ns)
+            yield Violation(Breach.WIN_IGNORED, text, step, delay_ns)
 
 
-def _own_vote_ignored(history: History) -> Iterator[WrongStep]:
+def _own_vote_ignored(history: History) -> Iterator[Violation]:
     """Yield the elections that a single server does not win. It gets no reply at which it could count its votes."""
     for life in history.lives:
         for change in life.changes:
@@ -50,11 +50,11 @@ def _own_vote_ignored(history: History) -> Iterator[WrongStep]:
                     "the leader. As the only server, it has a majority with its own vote"
                 )
                 step = Omitted(began, (Field.ROLE,), "lead", within_ns=delay_ns)
-                yield WrongStep(Breach.WIN_IGNORED, text, step, delay_ns)
+                yield Violation(Breach.WIN_IGNORED, text, step, delay_ns)
 
 
 @rule(Field.TERM)
-def terms_in_replies(history: History) -> Iterator[WrongStep]:
+def terms_in_replies(history: History) -> Iterator[Violation]:
     """Yield the leaders that get a reply with a later term, and do not step down promptly (Raft §5.1)."""
     for got, call in history.answers(APPEND, SNAPSHOT):
         has_later_term = call.reply_term is not None and call.reply_term > call.term
@@ -63,7 +63,7 @@ def terms_in_replies(history: History) -> Iterator[WrongStep]:
                 f"{got.who} got a reply with term {call.reply_term} from S{call.target} {got.when}, but stayed the "
                 f"leader of term {call.term}"
             )
-            yield WrongStep(Breach.TERM_IGNORED, text, Omitted(got, (Field.TERM,)), ONCE_NS)
+            yield Violation(Breach.TERM_IGNORED, text, Omitted(got, (Field.TERM,)), ONCE_NS)
 
 
 def _leads_until_ns(place: Place) -> int:

@@ -9,7 +9,7 @@ from raftkit.invariants.recording.incarnation import Life, TraceMark
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import rule
 from raftkit.invariants.rules.requests import COMMIT, ENTRIES
-from raftkit.invariants.wrong_step import Flaw, Taken, WrongStep
+from raftkit.invariants.violation import Flaw, Taken, Violation
 from raftkit.model import LATE_INDEX_NS, seconds
 from raftkit.trace.calls import PaperCall
 
@@ -23,7 +23,7 @@ class _Shortfall(NamedTuple):
 
 
 @rule(Field.TERM)
-def not_sent(history: History) -> Iterator[WrongStep]:
+def not_sent(history: History) -> Iterator[Violation]:
     """Yield the leaders that keep entries, or their commit index, from a follower that accepts their requests.
 
     One short request proves nothing: a leader may limit its batches. So the requests must stay at the same index.
@@ -60,7 +60,7 @@ def _reach_of(place: TraceMark, call: PaperCall) -> Iterator[tuple[str, _Shortfa
         yield COMMIT, _Shortfall(place, call.leader_commit, min(state.commit or 0, call.covered_index))
 
 
-def _not_sent(request: _Shortfall, term: int, peer: int, what: str, delay_ns: int) -> WrongStep:
+def _not_sent(request: _Shortfall, term: int, peer: int, what: str, delay_ns: int) -> Violation:
     """Describe a leader whose requests have fallen short since this one. ``what`` is ``ENTRIES`` or ``COMMIT``."""
     place, sent_index, due_index = request
     since = f"t={seconds(place.at_ns)}"
@@ -73,4 +73,4 @@ def _not_sent(request: _Shortfall, term: int, peer: int, what: str, delay_ns: in
     )
     is_append = place.sent and place.sent.is_append  # a snapshot has no such field
     step = Taken(place, what) if is_append else Taken(place, flaw=Flaw.UNKNOWN)
-    return WrongStep(Breach.NOT_SENT, text, step, delay_ns)
+    return Violation(Breach.NOT_SENT, text, step, delay_ns)

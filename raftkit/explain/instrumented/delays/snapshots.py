@@ -7,12 +7,12 @@ from raftkit.invariants.recording.history import SNAPSHOT, History
 from raftkit.invariants.recording.incarnation import Life, TraceMark
 from raftkit.invariants.recording.variables import OF_THE_LOG, Field
 from raftkit.invariants.rule import rule
-from raftkit.invariants.wrong_step import STALL_NS, Omitted, WrongStep, overdue_ns
+from raftkit.invariants.violation import STALL_NS, Omitted, Violation, overdue_ns
 from raftkit.trace.calls import PaperCall
 
 
 @rule(Field.TERM)
-def snapshot_ignored(history: History) -> Iterator[WrongStep]:
+def snapshot_ignored(history: History) -> Iterator[Violation]:
     """Yield the first snapshot in each term that a follower needed, as it lacks its last entry, and never installed."""
     reported: set[tuple[Life, int]] = set()
     for reply in history.replies(SNAPSHOT):
@@ -26,7 +26,7 @@ def snapshot_ignored(history: History) -> Iterator[WrongStep]:
                 f"index {call.named_index} with term {call.named_term}, and its own log {log.text_at(call.named_index)}"
             )
             step = Omitted(reply.request, OF_THE_LOG, within_ns=STALL_NS)
-            yield WrongStep(Breach.SNAPSHOT_IGNORED, text, step, delay_ns)
+            yield Violation(Breach.SNAPSHOT_IGNORED, text, step, delay_ns)
 
 
 def _install_overdue_ns(place: TraceMark, call: PaperCall) -> int:

@@ -13,7 +13,7 @@ from raftkit.invariants.recording.incarnation import Place
 from raftkit.invariants.recording.program import mentions
 from raftkit.invariants.recording.records import NO_SITE, Caught, HeldLock, Site
 from raftkit.invariants.rule import rule
-from raftkit.invariants.wrong_step import ONCE_NS, STALL_NS, Flaw, Taken, WrongStep
+from raftkit.invariants.violation import ONCE_NS, STALL_NS, Flaw, Taken, Violation
 from raftkit.model import seconds
 from raftkit.support.text import pluralize
 
@@ -25,7 +25,7 @@ _WAITS = "^(call|wait|acquire|get|join)"
 
 
 @rule(holds_while_members_change=True)
-def held_locks(history: History) -> Iterator[WrongStep]:
+def held_locks(history: History) -> Iterator[Violation]:
     """Yield the locks that are still held at the end of the run, while threads wait for them."""
     for end, lock in history.records_of(None, HeldLock):
         if not lock.taken:
@@ -65,13 +65,13 @@ def _waiters_text(lock: HeldLock) -> str:
     return {0: "", 1: "; one thread waits for it"}.get(lock.waiters, f"; {lock.waiters} threads wait for it")
 
 
-def _not_released(history: History, lock: HeldLock, taken: Place) -> WrongStep:
+def _not_released(history: History, lock: HeldLock, taken: Place) -> Violation:
     """Describe a function that has ended with its lock held, and blame the ``return`` by which it did."""
     left = taken if lock.left == NO_SITE else replace(taken, stack=(lock.left, *lock.taken[1:]))
     function = history.program.sites[left.stack[0]].function  # not a helper that only takes the lock
     text = f"{taken.who} took {lock.name} {taken.when}, and {function} ended without releasing it{_waiters_text(lock)}"
     step = Taken(left, flaw=Flaw.EXACT, also=lock.taken[:1])
-    return WrongStep(Breach.LOCK_NOT_RELEASED, text, step, _delay_ns(history, taken))
+    return Violation(Breach.LOCK_NOT_RELEASED, text, step, _delay_ns(history, taken))
 
 
 def _spins_at(site: Site) -> bool:
@@ -84,11 +84,11 @@ def _receives(site: Site) -> bool:
     return any(node.form is Form.OPERATOR and node.name == "<-" for node in site.syntax.walk())
 
 
-def _held_while_waiting(history: History, lock: HeldLock, taken: Place) -> WrongStep:
+def _held_while_waiting(history: History, lock: HeldLock, taken: Place) -> Violation:
     """Describe a thread that waits with a lock held, perhaps for that very lock."""
     sites = history.program.sites
     locking, waiting = sites[lock.taken[0]], sites[lock.now[0]]
-    # The call in the function that has the lock is the wrong step: what it calls may be right to wait.
+    # The call in the function that has the lock is the violation: what it calls may be right to wait.
     callees = tuple(takewhile(lambda number: sites[number].function != locking.function, lock.now))
     call = replace(taken, stack=lock.now[len(callees) :] or lock.now)
     step = Taken(call, flaw=Flaw.EXACT, also=(lock.taken[0], *callees[:1]))
@@ -108,13 +108,13 @@ def _held_while_waiting(history: History, lock: HeldLock, taken: Place) -> Wrong
         advice = f"a thread must not take {lock.name} while it still holds it"
     else:
         text += f", and has held it for {held} while it waits in {waiting.function}"
-    return WrongStep(
+    return Violation(
         Breach.LOCK_HELD, text + _waiters_text(lock), step, _delay_ns(history, taken), advice=advice
     )
 
 
 @rule(holds_while_members_change=True)
-def swallowed_errors(history: History) -> Iterator[WrongStep]:
+def swallowed_errors(history: History) -> Iterator[Violation]:
     """Yield the exceptions that were caught. ``caught_errors.py`` decides whether a failure depends on one."""
     caught: dict[tuple[int, str], list[tuple[Place, Caught]]] = {}
     for place, error in history.records_of(None, Caught):
@@ -128,4 +128,4 @@ def swallowed_errors(history: History) -> Iterator[WrongStep]:
                 f"{pluralize(len(same), 'time')} in this run: {error.text}"
             )
             step = Taken(replace(place, stack=error.stack), flaw=Flaw.CRASH)
-            yield WrongStep(Breach.SWALLOWED_ERROR, text, step, ONCE_NS)
+            yield Violation(Breach.SWALLOWED_ERROR, text, step, ONCE_NS)

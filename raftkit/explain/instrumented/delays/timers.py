@@ -14,7 +14,7 @@ from raftkit.invariants.recording.incarnation import END, Life, Place, TraceMark
 from raftkit.invariants.recording.program import mentions
 from raftkit.invariants.recording.variables import CANDIDATE, LEADER, Field
 from raftkit.invariants.rule import rule
-from raftkit.invariants.wrong_step import SENDS, STALL_NS, Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.violation import SENDS, STALL_NS, Flaw, Omitted, Taken, Violation
 from raftkit.model import MS, SECOND, seconds
 from raftkit.trace import FaultBegan, FaultEnded, RpcAnswered, RpcDelivered, RpcFailed, RpcReplied, RpcSent
 from raftkit.trace.messages import kind_of, names_a_vote
@@ -71,7 +71,7 @@ class _Silence(NamedTuple):
 
 
 @rule(Field.TERM)
-def silent_senders(history: History) -> Iterator[WrongStep]:
+def silent_senders(history: History) -> Iterator[Violation]:
     """Yield the candidates that do not ask a server for its vote, and the leaders that stop sending to one."""
     if _has_unknown_requests(history):
         return  # in such a design, followers may fetch their entries
@@ -142,7 +142,7 @@ def _serial_senders(history: History) -> set[tuple[int, ...]]:
     return {stack for (_, _, stack), called in targets.items() if len(called) > 1}
 
 
-def _silent_leader(silence: _Silence, awaited: TraceMark | None, serial: set[tuple[int, ...]]) -> WrongStep:
+def _silent_leader(silence: _Silence, awaited: TraceMark | None, serial: set[tuple[int, ...]]) -> Violation:
     """Describe a silence. If a thread that calls the servers in turn waits for a reply meanwhile, blame that call."""
     last, state = silence.last, silence.last.state
     delay_ns = silence.until_ns - last.at_ns
@@ -167,7 +167,7 @@ def _silent_leader(silence: _Silence, awaited: TraceMark | None, serial: set[tup
         )
         step = Taken(awaited, flaw=Flaw.WAIT)
         advice = "send to each server without waiting for another server's reply"
-    return WrongStep(Breach.SILENT_LEADER, text, step, delay_ns, advice=advice)
+    return Violation(Breach.SILENT_LEADER, text, step, delay_ns, advice=advice)
 
 
 def _answers_leader(place: TraceMark, term: int | None) -> bool:
@@ -177,7 +177,7 @@ def _answers_leader(place: TraceMark, term: int | None) -> bool:
 
 
 @rule(Field.TERM)
-def early_election(history: History) -> Iterator[WrongStep]:
+def early_election(history: History) -> Iterator[Violation]:
     """Yield the elections that begin sooner after a request of the leader than any timeout allows (Raft §5.2)."""
     for life in _lives_with_true_clocks(history):
         for change in life.changes:
@@ -192,7 +192,7 @@ def early_election(history: History) -> Iterator[WrongStep]:
                     f"{election.who} began an election {election.when}, only {waited_ms} ms after a request from its "
                     "leader"
                 )
-                yield WrongStep(
+                yield Violation(
                     Breach.EARLY_ELECTION, text, Omitted(request, TIMER, otherwise=election), STALL_NS
                 )
 
@@ -212,7 +212,7 @@ def _may_be_told_to_campaign(election: Write) -> bool:
 
 
 @rule(Field.TERM)
-def no_election(history: History) -> Iterator[WrongStep]:
+def no_election(history: History) -> Iterator[Violation]:
     """Yield the servers that have had no reason to wait for seconds at the end, and have begun no election."""
     for life in history.lives:
         role = life.state_at(END).role
@@ -248,7 +248,7 @@ def _may_reset_timer(place: TraceMark) -> bool:
     return call.accepts(event.reply) is not False if call.is_vote_request else call.term == place.state.term
 
 
-def _no_election(history: History, reset: Place) -> WrongStep:
+def _no_election(history: History, reset: Place) -> Violation:
     """Describe a server that has begun no election from its last reason to wait up to its end."""
     end_ns, role = reset.life.end_ns, reset.life.state_at(END).role
     text = (
@@ -257,7 +257,7 @@ def _no_election(history: History, reset: Place) -> WrongStep:
     if role != CANDIDATE:  # a candidate may have answered a leader, and failed to become its follower
         text += ", although it answered no leader of its term in that time"
     step = Omitted(reset, (Field.TERM,), r"\+", within_ns=LONGEST_TIMEOUT_NS, idle=(reset.at_ns, end_ns))
-    wrong = WrongStep(Breach.NO_ELECTION, text, step, end_ns - reset.at_ns)
+    wrong = Violation(Breach.NO_ELECTION, text, step, end_ns - reset.at_ns)
     if role == LEADER:
         text += f". Its {history.name(Field.ROLE)} has been leader since it started"
         return replace(wrong, text=text, advice="")
@@ -321,7 +321,7 @@ def _timer_restart(history: History, reply: TraceMark) -> Taken | None:
     if (restart := next((each for each in handler if each.number in restarts), None)) is None:
         return None
     place = replace(execution.place_of(restart), line=request.line)
-    # A helper such as ``resetTimer`` is right for its other callers, so its call is the wrong step.
+    # A helper such as ``resetTimer`` is right for its other callers, so its call is the violation.
     if len(place.stack) > 1 and mentions("time|reset|postpone|deadline", [restart.site.function]):
         return Taken(replace(place, stack=place.stack[1:]), flaw=Flaw.EXACT, also=(restart.number,))
     return Taken(place, flaw=Flaw.EXACT)

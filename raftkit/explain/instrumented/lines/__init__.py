@@ -1,4 +1,4 @@
-"""From a wrong step to lines of source: the line to blame, and the lines that its values and conditions come from.
+"""From a violation to lines of source: the line to blame, and the lines that its values and conditions come from.
 
 For a missing step, the excerpt has the branch that ran, and the small helpers that it called. A line is blamed only
 if one condition kept the step from running, or if a statement for the step ran with a wrong value. An excerpt names

@@ -1,4 +1,4 @@
-"""Ranks the code around a wrong step, so that a screen of any size can show the lines that tell most.
+"""Ranks the code around a violation, so that a screen of any size can show the lines that tell most.
 
 A *lead* is a statement that the run ties to the step, such as the one that made its value. Each lead has a distance
 from the step. The distance grows from there with each line along the branch that ran, and into the helpers that these

@@ -24,7 +24,7 @@ from raftkit.invariants.recording.incarnation import Place, Write
 from raftkit.invariants.recording.program import mentions
 from raftkit.invariants.recording.records import Caught, Site, SiteKind, TimeValue, Waiting
 from raftkit.invariants.recording.variables import OF_THE_LOG, Field
-from raftkit.invariants.wrong_step import SENDS, Flaw, Omitted, Taken
+from raftkit.invariants.violation import SENDS, Flaw, Omitted, Taken
 from raftkit.model import RAISED
 
 FIRST, CLOSE, SOURCE, NEAR, FAR = -1.5, 0.0, 0.8, 1.5, 3.0

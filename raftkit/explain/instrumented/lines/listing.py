@@ -19,7 +19,7 @@ from raftkit.invariants.recording.incarnation import Place, TraceMark, Write
 from raftkit.invariants.recording.program import ends_thread, mentions
 from raftkit.invariants.recording.records import Caught, SiteKind
 from raftkit.invariants.recording.variables import Field
-from raftkit.invariants.wrong_step import Flaw, Omitted, Taken
+from raftkit.invariants.violation import Flaw, Omitted, Taken
 from raftkit.model import Code, CodeBasis, CodeMoment, SourceLine
 from raftkit.trace import Applied, Persisted, RpcSent, SnapshotApplied
 from raftkit.trace.messages import key_of

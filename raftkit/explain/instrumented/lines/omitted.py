@@ -20,7 +20,7 @@ from raftkit.invariants.recording.incarnation import END, Place, TraceMark, Writ
 from raftkit.invariants.recording.program import Program, mentions
 from raftkit.invariants.recording.records import SiteKind
 from raftkit.invariants.recording.variables import Field
-from raftkit.invariants.wrong_step import Flaw, Omitted, Taken
+from raftkit.invariants.violation import Flaw, Omitted, Taken
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import RpcReplied, RpcSent, Started
 
@@ -227,7 +227,7 @@ class _OmissionSearch:
         return self._blame(blocking, self.are_targets_certain and has_skipped_target and not is_tested)
 
     def _blame(self, blocking: BlockingCondition, is_target_certain: bool) -> Taken:
-        """Return a condition as the wrong step. It counts as proved only if what it skipped would take the step."""
+        """Return a condition as the violation. It counts as proved only if what it skipped would take the step."""
         skipped = tuple(blocking.skipped[:MOST_SKIPPED])
         writes_an_index = not {Field.COMMIT, Field.MATCH, Field.NEXT}.isdisjoint(self.step.variables)
         return Taken(

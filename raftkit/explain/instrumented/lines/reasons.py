@@ -1,7 +1,7 @@
 """Finds the condition that has decided a step, by what the conditions have read and by what came of them.
 
 Repeating the run with one evaluation inverted (predicate switching) cannot replace this. Inverting a correct guard
-removes the wrong step, too: of 17 planted bugs, it singled out a condition in six, and the planted one in one.
+removes the violation, too: of 17 planted bugs, it singled out a condition in six, and the planted one in one.
 """
 
 from collections.abc import Collection, Iterator, Sequence

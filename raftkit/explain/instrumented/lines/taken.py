@@ -13,7 +13,7 @@ from raftkit.invariants.recording.incarnation import Place, TraceMark, Write
 from raftkit.invariants.recording.program import Program, mentions
 from raftkit.invariants.recording.records import Site, SiteKind
 from raftkit.invariants.recording.variables import Field
-from raftkit.invariants.wrong_step import Flaw, Taken
+from raftkit.invariants.violation import Flaw, Taken
 from raftkit.trace import Applied, RpcSent
 from raftkit.trace.messages import normalize_name
 
@@ -39,7 +39,7 @@ class Trail(NamedTuple):
 
 
 def path_to_origin(flow: Flow, step: Taken, inputs: Collection[str], written: str) -> Trail:
-    """Return the way from a wrong step back to the statement to blame. The step's flaw says what to follow.
+    """Return the way from a violation back to the statement to blame. The step's flaw says what to follow.
 
     Args:
         inputs: The names of what the broken rule decides by, such as ``votedFor``.
@@ -167,7 +167,7 @@ def _inside_loop(flow: Flow, tests: list[ValueUse], loop: ValueUse) -> list[Valu
 def _deciding_test(
     flow: Flow, tests: list[ValueUse], inputs: Collection[str], count: int | None
 ) -> list[ValueUse]:
-    """Return the way to the test that has let a wrong step run; nothing if no single test can be blamed."""
+    """Return the way to the test that has let a violation run; nothing if no single test can be blamed."""
     if way := reasons.by_inputs(flow, tests, inputs):
         return way
     if tests and count is not None and _tests_right_tally(flow, tests[0], count):

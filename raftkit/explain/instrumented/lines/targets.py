@@ -6,7 +6,7 @@ from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.program import Program, mentions
 from raftkit.invariants.recording.records import Site, SiteKind
 from raftkit.invariants.recording.variables import Field
-from raftkit.invariants.wrong_step import Omitted
+from raftkit.invariants.violation import Omitted
 
 _ROLES = "follow|cand|lead"
 

@@ -10,7 +10,7 @@ from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import END, Life, Place
 from raftkit.invariants.recording.program import Program
 from raftkit.invariants.recording.records import Cancelled, ConnectFailed, SiteKind, Turn, Waiting
-from raftkit.invariants.wrong_step import SENDS, Flaw, Omitted, Taken
+from raftkit.invariants.violation import SENDS, Flaw, Omitted, Taken
 from raftkit.model import MS, seconds
 
 APART_NS = 10 * MS

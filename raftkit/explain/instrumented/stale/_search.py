@@ -1,4 +1,4 @@
-"""Finds the read that a wrong step relies on, and that another thread has made outdated."""
+"""Finds the read that a violation relies on, and that another thread has made outdated."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -13,7 +13,7 @@ from raftkit.invariants.recording.incarnation import Write
 from raftkit.invariants.recording.log import Entries
 from raftkit.invariants.recording.records import SiteKind
 from raftkit.invariants.recording.variables import OF_THE_LOG, Field
-from raftkit.invariants.wrong_step import Flaw, Omitted, Taken, WrongStep
+from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
 from raftkit.model import paper_rules as paper
 
 CALLERS = 8
@@ -70,32 +70,32 @@ class StaleRead:
     fields: list[OutdatedRead]
 
 
-def find_stale_read(history: History, origin: Origin, wrong: WrongStep | None) -> StaleRead | None:
+def find_stale_read(history: History, origin: Origin, violation: Violation | None) -> StaleRead | None:
     """Return the outdated read behind the step of a step; or, without a step, behind the failure's own step."""
-    if not _may_come_from_a_gap(origin, wrong):
+    if not _may_come_from_a_gap(origin, violation):
         return None
-    if wrong and isinstance(wrong.step, Omitted):
-        return _before_missing_write(history, wrong, wrong.step)
-    return _find_before(history, origin, wrong)
+    if violation and isinstance(violation.step, Omitted):
+        return _before_missing_write(history, violation, violation.step)
+    return _find_before(history, origin, violation)
 
 
 def _find_before(
-    history: History, origin: Origin, wrong: WrongStep | None, names: set[str] | None = None
+    history: History, origin: Origin, violation: Violation | None, names: set[str] | None = None
 ) -> StaleRead | None:
     """Return the outdated read behind a statement; with ``names``, only one of these fields."""
     acts = origin.flow.callers(origin.act, CALLERS)
     reads = [read for read in _reads(origin.flow, acts) if names is None or read.name in names]
-    if wrong and (got := origin.step.place.message_at_hand()):
+    if violation and (got := origin.step.place.message_at_hand()):
         # All that was read before an RPC is old when the reply comes. The rules know which test a reply must pass.
         reads = [read for read in reads if read.position > got.position]
     reads = _without_checks_before_rpc(origin, acts, reads)
-    changes = _changes_by_others(history, origin, acts, wrong)
-    fields = _outdated_that_matter(history, origin, wrong, changes, reads)
+    changes = _changes_by_others(history, origin, acts, violation)
+    fields = _outdated_that_matter(history, origin, violation, changes, reads)
     of_one_statement = [each for each in fields if each.read.shown.site == fields[0].read.shown.site]
     return StaleRead(origin, acts, of_one_statement) if fields else None
 
 
-def _before_missing_write(history: History, wrong: WrongStep, missing: Omitted) -> StaleRead | None:
+def _before_missing_write(history: History, violation: Violation, missing: Omitted) -> StaleRead | None:
     """Return the outdated check by which a thread thought that it need not set a field.
 
     It has seen that it is a candidate, and raises the term without setting the role. But it has won meanwhile.
@@ -106,7 +106,7 @@ def _before_missing_write(history: History, wrong: WrongStep, missing: Omitted) 
         if isinstance(missing.place, Write)
         else None
     )
-    return _find_before(history, made, wrong, {*map(history.name, missing.variables)}) if made else None
+    return _find_before(history, made, violation, {*map(history.name, missing.variables)}) if made else None
 
 
 def _without_checks_before_rpc(
@@ -125,11 +125,11 @@ def _without_checks_before_rpc(
     return [read for read in reads if not read.is_check or read.position > replied_at]
 
 
-def _may_come_from_a_gap(origin: Origin, wrong: WrongStep | None) -> bool:
+def _may_come_from_a_gap(origin: Origin, violation: Violation | None) -> bool:
     """Whether a step is wrong by itself, so that a single unlucky gap can explain it."""
-    if wrong:
+    if violation:
         return (
-            wrong.delay_ns is None
+            violation.delay_ns is None
         )  # a standstill takes many such steps, and a gap is hit only now and then
     # A wait, or one request of a flood, is not wrong by itself.
     return origin.step.flaw is Flaw.CRASH or isinstance(origin.step.place, Write)
@@ -138,7 +138,7 @@ def _may_come_from_a_gap(origin: Origin, wrong: WrongStep | None) -> bool:
 def _outdated_that_matter(
     history: History,
     origin: Origin,
-    wrong: WrongStep | None,
+    violation: Violation | None,
     changes: dict[str, list[FieldWrite]],
     reads: list[FieldRead],
 ) -> list[OutdatedRead]:
@@ -153,18 +153,18 @@ def _outdated_that_matter(
         # A check was meant to prevent the crash. Another input may only be a neighbouring field of the same request.
         return sorted(outdated, key=lambda each: not each.read.is_check)
     disturbed_at = max((changes[path][-1].position for path in touched if changes.get(path)), default=0)
-    ruled = _ruled_paths(history, wrong)
+    ruled = _ruled_paths(history, violation)
     paths = dict.fromkeys([*ruled, *touched, *history.layout.paths.values()])
     outdated = filter(None, (_find_outdated(path, changes.get(path, []), reads) for path in paths))
     return [each for each in outdated if each.path in ruled or each.read.position < disturbed_at]
 
 
-def _ruled_paths(history: History, wrong: WrongStep | None) -> list[str]:
+def _ruled_paths(history: History, violation: Violation | None) -> list[str]:
     """Return the fields on which it depends whether the paper allows a step."""
-    variables = [] if wrong and wrong.breach.rule in _IN_ANY_ROLE else [Field.TERM, Field.ROLE]
-    if wrong:
-        variables += [each for each in wrong.breach.inputs if isinstance(each, Field)]
-        variables += _DECIDED_BY.get(wrong.breach.rule, ())
+    variables = [] if violation and violation.breach.rule in _IN_ANY_ROLE else [Field.TERM, Field.ROLE]
+    if violation:
+        variables += [each for each in violation.breach.inputs if isinstance(each, Field)]
+        variables += _DECIDED_BY.get(violation.breach.rule, ())
     return [history.layout.paths[each] for each in variables if each in history.layout.paths]
 
 
@@ -177,13 +177,13 @@ def _touched_paths(history: History, origin: Origin) -> list[str]:
 
 
 def _changes_by_others(
-    history: History, origin: Origin, acts: list[ValueUse], wrong: WrongStep | None
+    history: History, origin: Origin, acts: list[ValueUse], violation: Violation | None
 ) -> dict[str, list[FieldWrite]]:
     """Return by path the writes before a step, of the threads that have no part in it."""
     place, threads = origin.step.place, {act.statement.thread for act in acts}
     acted_at = min(acts[0].statement.position, place.position)
     # What was read of a log stays true when the log grows, unless the step cuts the log or votes by its end.
-    minds_growth = isinstance(place, Write) or bool(wrong and wrong.breach.rule is paper.UP_TO_DATE)
+    minds_growth = isinstance(place, Write) or bool(violation and violation.breach.rule is paper.UP_TO_DATE)
     per_follower = {history.layout.paths.get(each) for each in (Field.NEXT, Field.MATCH)}
     return {
         path: [

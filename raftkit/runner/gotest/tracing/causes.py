@@ -26,8 +26,8 @@ from raftkit.explain.instrumented.states import write_states
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.explain.standstill import who_stood_still
 from raftkit.model import (
+    INVARIANT_VIOLATION,
     SHOWN_UP_TO,
-    WRONG_STEP,
     Basis,
     Blame,
     CodeBasis,
@@ -164,7 +164,7 @@ def explained_rule(
     """Return a result with the cause of the broken rule that has failed it, and write the servers' states."""
     failure, objection = result.failure, written.objection
     assert failure is not None
-    if failure.kind == WRONG_STEP:  # the rules read on after a step, as they did in the check
+    if failure.kind == INVARIANT_VIOLATION:  # the rules read on after a step, as they did in the check
         objection = Objection(failure, written.checked_lines, failure.any_evidence.rule_broken_ns or 0)
     assert objection is not None
     failure = replace(
@@ -190,7 +190,7 @@ def explained_rule(
 
 
 def before_flood(result: Result, flood: Flood) -> Result | None:
-    """Return what a run up to the beginning of its flood has explained; None unless that proves a wrong step."""
+    """Return what a run up to the beginning of its flood has explained; None unless that proves a violation."""
     failure = result.failure
     if not (failure and failure.code and failure.code.basis in (CodeBasis.RULE, CodeBasis.STALE)):
         return None
@@ -241,7 +241,7 @@ def _has_lines(failure: Failure) -> bool:
 
 
 def _if_after(found: Failure, line: int) -> Failure:
-    """Move a wrong step to ``also`` if it precedes the failed call's entry: nothing shows that it has harmed that."""
+    """Move a violation to ``also`` if it precedes the failed call's entry: nothing shows that it has harmed that."""
     told = found.explanation
     if told is None or not 0 < told.cause_line < line:
         return found

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from raftkit.explain.needed_pause import with_needed_pause
-from raftkit.model import SECOND, WRONG_STEP, Failure, Result
+from raftkit.model import INVARIANT_VIOLATION, SECOND, Failure, Result
 from raftkit.model.evidence import Evidence
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.model.slow_places import LastPause
@@ -31,7 +31,7 @@ def with_pause(result: Result, runner: GoTestRunner, checker: RuleChecker) -> Re
     assert first is not None
     program = checker.program
     broken_ns = first.any_evidence.rule_broken_ns
-    most_events, is_of_fields = MOST_EVENTS, first.kind == WRONG_STEP
+    most_events, is_of_fields = MOST_EVENTS, first.kind == INVARIANT_VIOLATION
     if broken_ns is not None:
         most_events = MOST_CHECKED_EVENTS
         program = replace(program.with_taps(records_fields=is_of_fields), stop_ns=broken_ns + LATER_NS)

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from raftkit.explain.wrong_steps import failure_of_step
+from raftkit.explain.violations import failure_of_step
 from raftkit.invariants.check import check_fields, find_reported_step
 from raftkit.invariants.recording.history import History
 from raftkit.model import STATE_INVARIANTS, Failure
@@ -16,8 +16,8 @@ from raftkit.trace.run_history import RunHistory
 SKIPPED_FIELDS = frozenset({STATE_INVARIANTS})
 
 
-def find_wrong_steps(written: WrittenTrace, events: Sequence[Event]) -> RuleCheck:
-    """Return one wrong step of each kind, and how much the rules have checked."""
+def find_violations(written: WrittenTrace, events: Sequence[Event]) -> RuleCheck:
+    """Return one violation of each kind, and how much the rules have checked."""
     recording, seen = recording_of(written, written.checked_lines), _checked_events(written, events)
     if recording is None:
         if written.checked_lines < written.lines - 1:
@@ -31,7 +31,7 @@ def find_wrong_steps(written: WrittenTrace, events: Sequence[Event]) -> RuleChec
         for each in map(failure_of_step, check.steps)
     ]
     return RuleCheck(
-        wrong_steps=tuple(steps),
+        violations=tuple(steps),
         rules=len(check.rules),
         blind_spot=check.left_out,
         skipped_checks=SKIPPED_FIELDS if check.has_skipped else frozenset(),
@@ -40,7 +40,7 @@ def find_wrong_steps(written: WrittenTrace, events: Sequence[Event]) -> RuleChec
 
 
 def has_step(step: Failure, written: WrittenTrace, events: Sequence[Event]) -> bool:
-    """Whether it is this group that has taken a wrong step."""
+    """Whether it is this group that has taken a violation."""
     recording, trace = (
         recording_of(written, written.checked_lines),
         RunHistory(_checked_events(written, events)),

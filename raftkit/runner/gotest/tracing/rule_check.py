@@ -11,7 +11,7 @@ from raftkit.runner.gotest.check_names import all_checks
 from raftkit.runner.gotest.process import ProcessResult
 from raftkit.runner.gotest.rule_findings import RuleCheck
 from raftkit.runner.gotest.tracing.copies import Rerun
-from raftkit.runner.gotest.tracing.field_check import SKIPPED_FIELDS, find_wrong_steps
+from raftkit.runner.gotest.tracing.field_check import SKIPPED_FIELDS, find_violations
 from raftkit.runner.gotest.tracing.stalls import find_stall, has_late_pause
 from raftkit.runner.gotest.tracing.tap_reader import NoTrace, TapReader
 from raftkit.runner.gotest.tracing.tapped_run import TappedRun, WrittenTrace, worst_of
@@ -90,14 +90,14 @@ def _with_fields(run: TappedRun) -> tuple[WrittenTrace, RuleCheck]:
         events: list[Event] = []
         written = run.judge_group(group, events)
         judged.append(written)
-        checks.append(find_wrong_steps(written, as_stored(events)))
-    steps = [step for check in checks for step in check.wrong_steps]
+        checks.append(find_violations(written, as_stored(events)))
+    steps = [step for check in checks for step in check.violations]
     firsts: dict[str, Failure] = {}
     # As within a group, an unconfirmed step must not hide a later, confirmed one.
     for step in sorted(steps, key=lambda each: (not each.witness, each.any_evidence.rule_broken_ns or 0)):
         firsts.setdefault(step.variant, step)
     return worst_of(judged), RuleCheck(
-        wrong_steps=tuple(firsts.values()),
+        violations=tuple(firsts.values()),
         rules=max(check.rules for check in checks),
         blind_spot=next((check.blind_spot for check in checks if check.blind_spot), ""),
         skipped_checks=frozenset().union(*(check.skipped_checks for check in checks)),

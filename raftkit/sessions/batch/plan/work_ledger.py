@@ -34,9 +34,9 @@ FindingKeys = frozenset[tuple[str, ...]]
 def finding_keys(check: CheckedRun) -> FindingKeys:
     """Return the kinds of finding after which a gotest batch makes fewer runs like this one.
 
-    A wrong step without evidence is not among them: the runs that are left out might have had that evidence.
+    A violation without evidence is not among them: the runs that are left out might have had that evidence.
     """
-    steps = [step for step in check.wrong_steps if step.has_evidence]
+    steps = [step for step in check.violations if step.has_evidence]
     return frozenset(broke.key for broke in (check.broke, *steps) if broke is not None)
 
 

@@ -17,7 +17,7 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         condition: Which one, if its mode names that.
         has_oracles: False if only the tester has judged it, as in a lab without a Raft.
         broke: What the oracles or the tester have found, if anything.
-        wrong_steps: What the invariants have found, once for each kind.
+        violations: What the invariants have found, once for each kind.
         rules: How many invariants have judged it.
         has_messages: Whether the oracles have judged its messages. In a suite, they do that in the first run.
         blind_spot: Why not all rules could be checked; mostly empty.
@@ -34,7 +34,7 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     condition: Harshness | None = None
     has_oracles: bool = True
     broke: FailureSignature | None = None
-    wrong_steps: tuple[FailureSignature, ...] = ()
+    violations: tuple[FailureSignature, ...] = msgspec.field(default=(), name="wrong_steps")
     rules: int = 0
     has_messages: bool = False
     blind_spot: str = ""

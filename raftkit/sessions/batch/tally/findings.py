@@ -21,7 +21,7 @@ from pathlib import Path
 
 import msgspec
 
-from raftkit.model import SECOND, WRONG_STEP, DroppedViolation, Failure, Verdict
+from raftkit.model import INVARIANT_VIOLATION, SECOND, DroppedViolation, Failure, Verdict
 from raftkit.model.harshness import Harshness
 from raftkit.report.checks.check_extent import NONE_CHOSEN, CheckExtent
 from raftkit.report.checks.check_summary import CheckSummary, ReportedFinding
@@ -124,7 +124,7 @@ class Findings:
             if check.crash_test and not check.broke:
                 continue  # it is raftkit's own test, so it is no clean check of the user's
             self.has_oracles |= check.has_oracles and not check.crash_test
-            found = [*filter(None, [check.broke]), *check.wrong_steps]
+            found = [*filter(None, [check.broke]), *check.violations]
             self._counts[frozenset(broke.key for broke in found)] += 1
             for rank, broke in enumerate(found):
                 run = self._as_failure(entry, check, broke, (number, rank))
@@ -265,7 +265,7 @@ class Findings:
             return extent.with_crashes
         if self._spec.is_gotest and all(entry.test == REFUSED_VOTES for entry in entries):
             return extent.with_refused_votes
-        needs_fields = all(entry.broke and entry.broke.kind == WRONG_STEP for entry in entries)
+        needs_fields = all(entry.broke and entry.broke.kind == INVARIANT_VIOLATION for entry in entries)
         return extent.runs - extent.only_messages if needs_fields else extent.runs + extent.harsh_unchecked
 
     def _as_failure(
@@ -278,7 +278,7 @@ class Findings:
                 test=test, seed=seed, verdict=Verdict.FAILED, broke=broke, folder=case_folder(test, seed)
             )
             return FindingRun(spec_of_run(spec, planned_crash_test(test)), failed, place)
-        step = broke.shape if broke.kind == WRONG_STEP else ""
+        step = broke.shape if broke.kind == INVARIANT_VIOLATION else ""
         condition = (check.condition or Harshness.SLOW_PLACES) if check.has_pauses else None
         mode = replace(
             spec.mode.under(condition),

@@ -70,7 +70,7 @@ class SuiteWorker:
         began = time.monotonic()
         check = self._child.check_fields(request, passed)
         return CheckedRun(
-            wrong_steps=tuple(map(FailureSignature.of, check.wrong_steps)),
+            violations=tuple(map(FailureSignature.of, check.violations)),
             rules=check.rules,
             blind_spot=check.blind_spot,
             skipped_checks=(STATE_INVARIANTS,) if check.has_skipped else (),

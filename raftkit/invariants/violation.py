@@ -114,8 +114,8 @@ class SaveTrial:
 
 
 @dataclass(frozen=True, slots=True)
-class WrongStep:
-    """A wrong step.
+class Violation:
+    """A violation.
 
     Attributes:
         delay_ns: For a step that only delays: for how long.
