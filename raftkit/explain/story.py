@@ -71,7 +71,7 @@ def follows_service(failure: Failure) -> bool:
 
 
 def _is_about_code(failure: Failure) -> bool:
-    """Whether a failure is a deadlock or an exception, and not a breach of one of Raft's rules."""
+    """Whether a failure is a deadlock or an exception, and not a violation of one of Raft's rules."""
     return failure.kind == "Deadlock" or has_trait(failure.kind, Trait.RAISED)
 
 

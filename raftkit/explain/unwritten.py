@@ -69,7 +69,7 @@ class Requirement:
 
 
 def _stands_still(history: RunHistory, failure: Failure, since: Event) -> bool:
-    """Whether a test has waited in vain, for long after an event. A crash, breach or hung call has another cause."""
+    """Whether a test has waited in vain, for long after an event. A crash, violation or hung call has another cause."""
     has_waited = has_trait(failure.kind, Trait.BY_STEP) or failure.kind in ("TooFewRPCs", "TooFewBytes")
     has_other_cause = (
         has_trait(failure.kind, Trait.SAFETY | Trait.RAISED) or failure.any_evidence.unreturned_call

@@ -17,7 +17,7 @@ def failure_of_step(violation: Violation) -> Failure:
     return Failure(
         kind=INVARIANT_VIOLATION,
         variant=violation.name,
-        summary=f"server {place.server} {violation.breach.words}",
+        summary=f"server {place.server} {violation.kind.words}",
         observed=violation.text,
         servers=(place.server,),
         witness=violation.witness,

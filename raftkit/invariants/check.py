@@ -13,7 +13,6 @@ A step with a ``witness`` is a confirmed violation of safety, and fails the comm
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.objections import unconfirmed_convention
 from raftkit.invariants.recording.field_validation import find_doubts
 from raftkit.invariants.recording.history import History
@@ -22,6 +21,7 @@ from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import Certainty, Invariant, RunSort
 from raftkit.invariants.rules import INVARIANTS
 from raftkit.invariants.violation import Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.invariants.witnesses import Witnesses, is_suspicion
 from raftkit.model import STATE_INVARIANTS, DroppedViolation, Failure
 from raftkit.support.text import listed
@@ -32,7 +32,7 @@ from raftkit.trace.run_history import RunHistory
 
 CHECKED_RULES = tuple(rule for rule in INVARIANTS if rule.certainty is not Certainty.HINT)
 
-_Obstacle = RunSort | Field | Convention | Breach
+_Obstacle = RunSort | Field | Convention | ViolationKind
 """The sort of run, a variable that cannot be read, an unconfirmed convention, or a suspicion without evidence."""
 
 _SUBJECTS: dict[Field, str] = {
@@ -126,7 +126,7 @@ class _Judge:
             elif not is_suspicion(violation) or self._witnesses.testimony(violation):
                 unconfirmed.append(violation)
             elif not self._witnesses.has_cleared(violation):
-                undecided.append((violation, violation.breach))
+                undecided.append((violation, violation.kind))
         if undecided and not unconfirmed:
             dropped, reason = undecided[0]
             self.obstacles.setdefault(rule, reason)
@@ -157,7 +157,7 @@ def _to_find_out(dropped: Violation, reason: _Obstacle) -> str:
         return reason.to_find_out
     if isinstance(reason, Field):
         return f"test a version of your Raft that keeps {_SUBJECTS[reason]} as Figure 2 does"
-    return f"run more seeds with --oracles all, which may prove that a server {dropped.breach.words}"
+    return f"run more seeds with --oracles all, which may prove that a server {dropped.kind.words}"
 
 
 def _is_skipped_for(obstacle: _Obstacle, history: History) -> bool:
@@ -178,6 +178,6 @@ def _left_out_text(obstacles: set[_Obstacle]) -> str:
     if RunSort.FILES in obstacles:
         reasons.append("raftkit cannot check state invariants when a server persists to its own files")
     reasons += [convention.seen for convention in Convention if convention in obstacles]
-    if suspicions := [breach.words for breach in Breach if breach in obstacles]:
+    if suspicions := [kind.words for kind in ViolationKind if kind in obstacles]:
         reasons.append(f"raftkit could not confirm or rule out that a server {listed(suspicions)}")
     return "; ".join(reasons)

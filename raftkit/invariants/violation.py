@@ -4,11 +4,11 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from enum import Enum, auto
 
-from raftkit.invariants.breaches import Breach, Inputs
 from raftkit.invariants.harm import Harm
 from raftkit.invariants.recording.field_validation import Doubt
 from raftkit.invariants.recording.incarnation import Place, TraceMark
 from raftkit.invariants.recording.variables import Field, State
+from raftkit.invariants.violation_kinds import Inputs, ViolationKind
 from raftkit.model import LATE_INDEX_NS, MS, SECOND, BugPattern
 from raftkit.model.paper_rules import PaperRule
 from raftkit.model.promise import Promise
@@ -134,7 +134,7 @@ class Violation:
             any evidence that supports it. Empty until a check has asked.
     """
 
-    breach: Breach
+    kind: ViolationKind
     text: str
     step: Taken | Omitted
     delay_ns: int | None = None
@@ -182,12 +182,12 @@ class Violation:
     @property
     def name(self) -> str:
         """Its kind, as in ``vote_cleared``."""
-        return self.breach.name.lower()
+        return self.kind.name.lower()
 
     @property
     def harm(self) -> Harm:
         """What this step can break."""
-        return self.only or self.breach.harm
+        return self.only or self.kind.harm
 
     @property
     def at(self) -> Place:

@@ -9,7 +9,7 @@ class PaperRule:
 
     Attributes:
         source: Section, figure, or the lab's page.
-        look: What to look at, where the rule is raftkit's own and every breach has the same place.
+        look: What to look at, where the rule is raftkit's own and every violation has the same place.
     """
 
     source: str

@@ -13,12 +13,12 @@ from raftkit.explain.instrumented.lines import Origin
 from raftkit.explain.instrumented.missing_await import find_await_behind, missing_awaits
 from raftkit.explain.instrumented.proof import StepProof
 from raftkit.explain.instrumented.rule_order import RULES
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.check import CHECKED_RULES
 from raftkit.invariants.recording.field_validation import Doubt
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.violation import Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import Failure
 
 MOST_STEPS = 2000
@@ -63,13 +63,13 @@ def violations(history: History, failure: Failure, shown: Origin | None, proof: 
 
     harmful = (each for each in chains.forbidden if each.harm & harm)
     of_asyncio = filter(None, (*missing_awaits(history), find_longest_block(history)))
-    told = {each.breach for each in (step, cause) if each}
-    others = [each for each in (*harmful, *errors, *of_asyncio) if each.breach not in told]
+    told = {each.kind for each in (step, cause) if each}
+    others = [each for each in (*harmful, *errors, *of_asyncio) if each.kind not in told]
     sure = (each for rule in CHECKED_RULES for each in by_rule.get(rule, ()) if each.is_sure)
     proved = [each for each in sure if each.is_borne_out(doubts)]
     proved = [*_with_witnesses(proved, proof)]
     proved += (
-        each for each in by_rule[held_locks] if each.delay_ns and each.breach is Breach.LOCK_NOT_RELEASED
+        each for each in by_rule[held_locks] if each.delay_ns and each.kind is ViolationKind.LOCK_NOT_RELEASED
     )
     return Violations(
         chains=chains,
@@ -84,7 +84,7 @@ def _with_witnesses(steps: list[Violation], proof: StepProof) -> Iterator[Violat
     """Yield for each kind and statement the first step that needs no witness, or has one."""
     found = set()
     for violation in _in_order(steps):
-        code = violation.breach, violation.step.place.stack[:2]
+        code = violation.kind, violation.step.place.stack[:2]
         if code not in found and (confirmed := proof.confirmed(violation)):
             found.add(code)
             yield confirmed
@@ -96,17 +96,17 @@ def _is_read_right(violation: Violation, doubts: dict[Field, Doubt]) -> bool:
         doubts[each].contradicted < violation.at.position for each in violation.rests_on if each in doubts
     )
     # A wrong request is itself what contradicts a reading, and the harmful one need not be the first.
-    return not is_misread or violation.breach is Breach.WRONG_REQUEST
+    return not is_misread or violation.kind is ViolationKind.WRONG_REQUEST
 
 
 def _own_mistakes(chains: Chains, steps: list[Violation], cause: Violation | None) -> list[Violation]:
     """Leave out what only follows: after a wrong match index, a right count commits without a majority."""
-    firsts = {(each.breach, each.step.place.stack[:2]): each for each in reversed(_in_order(steps))}
-    told = {each.breach for each in (*steps, cause) if each}
+    firsts = {(each.kind, each.step.place.stack[:2]): each for each in reversed(_in_order(steps))}
+    told = {each.kind for each in (*steps, cause) if each}
     return [
         each
         for each in _in_order([*firsts.values()])
-        if told.isdisjoint(source.breach for source in chains.steps_before(each))
+        if told.isdisjoint(source.kind for source in chains.steps_before(each))
     ]
 
 

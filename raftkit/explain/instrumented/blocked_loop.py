@@ -7,11 +7,11 @@ from collections import Counter
 from dataclasses import replace
 from typing import NamedTuple
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Place
 from raftkit.invariants.recording.records import Blocked, BlockingKind
 from raftkit.invariants.violation import STALL_NS, Flaw, Omitted, Taken, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import Failure, seconds
 from raftkit.model.failure_kinds import is_overdue
 from raftkit.trace import FaultBegan
@@ -103,4 +103,4 @@ def _blocking_call(history: History, server: int, begin_ns: int, end_ns: int) ->
         "task run"
     )
     step = Taken(replace(end, stack=call.stack), flaw=Flaw.EXACT)
-    return Violation(Breach.EVENT_LOOP_BLOCKED, text, step, blocked_ns, advice=_REMEDIES[call.kind])
+    return Violation(ViolationKind.EVENT_LOOP_BLOCKED, text, step, blocked_ns, advice=_REMEDIES[call.kind])

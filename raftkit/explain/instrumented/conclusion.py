@@ -30,12 +30,12 @@ from raftkit.explain.instrumented.step_story import marks_of_call, story_of_step
 from raftkit.explain.instrumented.stubs import find_stub, next_to_do, to_do_in
 from raftkit.explain.instrumented.unwritten import unwritten_function
 from raftkit.explain.unwritten import NO_INSTALL, unmet_requirements
-from raftkit.invariants.breaches import Breach, Inputs
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import TraceMark, Write
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rules.applying import refused_snapshot
 from raftkit.invariants.violation import Omitted, Taken, Violation
+from raftkit.invariants.violation_kinds import Inputs, ViolationKind
 from raftkit.model import INVARIANT_VIOLATION, BugPattern, CodeBasis, Failure, UnrelatedStep
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
@@ -69,7 +69,7 @@ def _violation(failure: Failure, history: History, shown: Origin | None, copies:
     if unwritten := _unwritten(failure, history, steps.cause, crash_inputs):
         cause = _unless_never_run(failure, history, unwritten, steps.cause)
         # While ``persist`` is empty, each missing save only says that again.
-        mistakes = [each for each in steps.mistakes if each.breach.rule is not cause.rule]
+        mistakes = [each for each in steps.mistakes if each.kind.rule is not cause.rule]
         return replace(cause, findings=[*_findings(failure, history, cause, mistakes)])
     uses = (shown,) if shown and crash_inputs else ()
     if shown and shown.basis is CodeBasis.CRASH and (to_do := next_to_do(history, shown)) and to_do.code:
@@ -94,7 +94,10 @@ def _unless_never_run(
 ) -> Cause:
     """A function also seems unwritten if its call lacks an ``await``, or if the event loop is blocked."""
     calls, program = list(missing_awaits(history)), history.program
-    if violation is None or violation.breach not in (Breach.NEVER_AWAITED, Breach.EVENT_LOOP_BLOCKED):
+    if violation is None or violation.kind not in (
+        ViolationKind.NEVER_AWAITED,
+        ViolationKind.EVENT_LOOP_BLOCKED,
+    ):
         statements = program.functions.get(unwritten.code.function, ()) if unwritten.code else ()
         violation = find_leading_to(program, calls, statements)
     if violation:
@@ -195,7 +198,7 @@ def _best_cause(
 
 def _deletes_failed_entry(failure: Failure, history: History, violation: Violation) -> bool:
     """Whether a step has deleted the failure's entry together with an earlier one. Its text names only the first."""
-    if violation.breach is not Breach.ENTRY_DELETED or not violation.entries or failure.index is None:
+    if violation.kind is not ViolationKind.ENTRY_DELETED or not violation.entries or failure.index is None:
         return False
     return history.layout.counts_commands and failure.index in violation.entries[1:]
 
@@ -232,7 +235,7 @@ def _unwritten(
             continue
         line = history.trace.line(cause.step) if cause.step else 0
         is_forbidden = (
-            violation and violation.delay_ns is None and violation.breach.rule is not requirement.rule
+            violation and violation.delay_ns is None and violation.kind.rule is not requirement.rule
         )
         if violation and is_forbidden and violation.at.line < line:
             continue
@@ -292,9 +295,9 @@ def cause_of_step(
         name=violation.name,
         text=violation.text + _lost_call_text(violation.step) + remark,
         advice=_advice(violation, origin),
-        rule=violation.rule or violation.breach.rule,
+        rule=violation.rule or violation.kind.rule,
         wrong_field=violation.wrong_field,
-        code=origin.code(f"{violation.at.who} {violation.breach.words}", uses) if origin else None,
+        code=origin.code(f"{violation.at.who} {violation.kind.words}", uses) if origin else None,
         with_crash=uses[0].code("", (origin,)) if origin and _is_crash(uses) else None,
         grounds=grounds,
         hint=hint,
@@ -309,7 +312,7 @@ def _misleads_trace(failure: Failure, history: History, violation: Violation) ->
     """Whether a step is a wrong message from which the trace's finders would read a false state of its server."""
     place = violation.step.place
     if (
-        violation.breach is Breach.WRONG_APPLY
+        violation.kind is ViolationKind.WRONG_APPLY
         and isinstance(place, TraceMark)
         and type(place.event) is Applied
     ):
@@ -317,7 +320,7 @@ def _misleads_trace(failure: Failure, history: History, violation: Violation) ->
         previous = history.trace.latest(Applied, place.server, before=place.event)
         is_in_turn = place.event.index == (previous.index if previous else 0) + 1
         return not is_in_turn and rule_of(failure.kind) in _OF_COMMITS
-    return violation.breach in (Breach.WRONG_REQUEST, Breach.WRONG_REPLY_TERM)
+    return violation.kind in (ViolationKind.WRONG_REQUEST, ViolationKind.WRONG_REPLY_TERM)
 
 
 def _is_crash(uses: tuple[Origin, ...]) -> bool:
@@ -352,7 +355,7 @@ def _advice(violation: Violation, origin: Origin | None) -> str:
     is_overdue = isinstance(violation.step, Omitted) and violation.delay_ns is not None
     if is_overdue and not (origin and origin.basis is CodeBasis.RULE):
         return ""
-    return violation.breach.advice if violation.advice is None else violation.advice
+    return violation.kind.advice if violation.advice is None else violation.advice
 
 
 def _lost_call_text(step: Taken | Omitted) -> str:
@@ -380,7 +383,7 @@ def _with_stub(cause: Cause, history: History, origin: Origin | None) -> Cause:
 
 def _inputs(violation: Violation) -> Inputs:
     """Return what the broken rule decides by: the violation's own list, or else that of its kind."""
-    return violation.breach.inputs if violation.inputs is None else violation.inputs
+    return violation.kind.inputs if violation.inputs is None else violation.inputs
 
 
 def _with_end(failure: Failure, lines: set[int]) -> list[int]:

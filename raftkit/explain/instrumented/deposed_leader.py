@@ -2,10 +2,10 @@
 
 from dataclasses import replace
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.incarnation import TraceMark
 from raftkit.invariants.rules.requests import TERM
 from raftkit.invariants.violation import Taken, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import BugPattern, remedies
 
 
@@ -15,7 +15,7 @@ def request_of_two_terms(violation: Violation, read_at: int) -> Violation | None
     The field was right then. A leader that was deposed and elected again has put its new term on an old request.
     """
     step, place = violation.step, violation.step.place
-    if violation.breach is not Breach.WRONG_REQUEST or not isinstance(step, Taken) or step.value == TERM:
+    if violation.kind is not ViolationKind.WRONG_REQUEST or not isinstance(step, Taken) or step.value == TERM:
         return None
     call, term = place.sent if isinstance(place, TraceMark) else None, place.life.state_at(read_at).term
     if call is None or call.is_vote_request or not term or term >= call.term:

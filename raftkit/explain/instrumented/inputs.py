@@ -10,7 +10,6 @@ from dataclasses import replace
 from raftkit.course.syntax_tree import Form
 from raftkit.explain.instrumented.delays.commits import acknowledgements
 from raftkit.explain.instrumented.lines import Origin, origin_of
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.execution import Execution
 from raftkit.invariants.recording.history import History, Reply
 from raftkit.invariants.recording.incarnation import Place, TraceMark, Write, Writes
@@ -22,6 +21,7 @@ from raftkit.invariants.rules.elections import COUNT_OF_VOTES
 from raftkit.invariants.rules.matches import match_too_high
 from raftkit.invariants.rules.terms import wrong_reply_term
 from raftkit.invariants.violation import ONCE_NS, Flaw, Omitted, Taken, Violation, servers_text
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.trace import Applied
 from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import MessageKind
@@ -71,7 +71,7 @@ def _never_made(history: History, origin: Origin) -> Iterator[Violation]:
             text = (
                 f"{place.who} used an element of {name} {place.when}, but {_why_empty(history, place, name)}"
             )
-            yield Violation(Breach.NEVER_MADE, text, origin.step)
+            yield Violation(ViolationKind.NEVER_MADE, text, origin.step)
 
 
 def _why_empty(history: History, place: Place, name: str) -> str:
@@ -117,7 +117,7 @@ def _entry_without_command(history: History, place: Place) -> Iterator[Violation
             f"and start() has never returned that index in term {term}"
         )
         advice = "append only commands passed to start(): the lab's tests do not allow a no-op entry"
-        yield Violation(Breach.WRONG_ENTRY, text, Taken(append), advice=advice)
+        yield Violation(ViolationKind.WRONG_ENTRY, text, Taken(append), advice=advice)
 
 
 def _first_append_by_leader(history: History, index: int, term: int) -> Write | None:
@@ -162,7 +162,7 @@ def _miscounted_votes(history: History, origin: Origin) -> Iterator[Violation]:
             text = f"{got.who} counted {what} from S{call.target} {got.when}, as a candidate of term {term}"
             step = Taken(execution.place_of(counting), flaw=Flaw.DECISION)
             yield Violation(
-                Breach.ELECTED_WITHOUT_MAJORITY, text, step, inputs=("granted",), advice=COUNT_OF_VOTES
+                ViolationKind.ELECTED_WITHOUT_MAJORITY, text, step, inputs=("granted",), advice=COUNT_OF_VOTES
             )
 
 
@@ -283,10 +283,10 @@ def _left_range(
     value = _index_in(state, variable, peer) or 0
     if change is None:
         text = f"{place.who} restarted {life.born.when} with {slot} = {value}, but {_range_text(state.log)}"
-        yield Violation(Breach.OUT_OF_RANGE, text, Omitted(life.born, (variable,)))
+        yield Violation(ViolationKind.OUT_OF_RANGE, text, Omitted(life.born, (variable,)))
     elif (write := life.slot_write(variable, peer, change.writes[-1].position)) and write in change.writes:
         text = f"{write.who} set {slot} to {value} {write.when}, but {_range_text(state.log)}"
-        yield Violation(Breach.OUT_OF_RANGE, text, Taken(write, flaw=Flaw.VALUE))
+        yield Violation(ViolationKind.OUT_OF_RANGE, text, Taken(write, flaw=Flaw.VALUE))
     elif variable is Field.APPLIED and is_crash:
         # An applier may catch up with a new snapshot by itself. Only a crash proves that this one does not.
         yield from _left_behind_snapshot(change, slot, value)
@@ -305,4 +305,4 @@ def _left_behind_snapshot(change: Writes, slot: str, last_applied: int) -> Itera
             f"{write.who} moved the start of its log to index {log.base} {write.when}, "
             f"and left {slot} at {last_applied}"
         )
-        yield Violation(Breach.OUT_OF_RANGE, text, Omitted(write, (Field.APPLIED,)))
+        yield Violation(ViolationKind.OUT_OF_RANGE, text, Omitted(write, (Field.APPLIED,)))

@@ -8,11 +8,11 @@ from dataclasses import replace
 
 from raftkit.course.syntax_tree import Form
 from raftkit.explain.instrumented.lines.targets import targets_of
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.program import Program
 from raftkit.invariants.recording.records import DroppedCoroutine, Site
 from raftkit.invariants.violation import ONCE_NS, Flaw, Omitted, Taken, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 
 
 def missing_awaits(history: History) -> Iterator[Violation]:
@@ -27,7 +27,7 @@ def missing_awaits(history: History) -> Iterator[Violation]:
         text = f"{place.who} called {dropped.name} at {site.file}:{site.line}, but never awaited it, so it did not run"
         advice = f"write `await` before the call of {dropped.name}, or pass that call to asyncio.create_task"
         step = Taken(replace(place, stack=(number, *dropped.stack[1:])), flaw=Flaw.EXACT)
-        yield Violation(Breach.NEVER_AWAITED, text, step, ONCE_NS, advice=advice)
+        yield Violation(ViolationKind.NEVER_AWAITED, text, step, ONCE_NS, advice=advice)
 
 
 def find_await_behind(history: History, effect: Violation) -> Violation | None:

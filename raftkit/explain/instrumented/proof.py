@@ -7,21 +7,21 @@ alone prove it only where the run bears their reading out: a misread field can l
 from dataclasses import replace
 
 from raftkit.explain.cause import Grounds
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.field_validation import find_doubts
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.violation import Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.invariants.witnesses import Witnesses, is_suspicion
 from raftkit.invariants.witnesses.by_harm import harm_done, may_have_harmed
 from raftkit.model import Failure
 from raftkit.trace.copies import Copies
 
 PLAIN_FACTS = (
-    Breach.LOCK_NOT_RELEASED,
-    Breach.LOCK_HELD,
-    Breach.SWALLOWED_ERROR,
-    Breach.NEVER_AWAITED,
-    Breach.EVENT_LOOP_BLOCKED,
+    ViolationKind.LOCK_NOT_RELEASED,
+    ViolationKind.LOCK_HELD,
+    ViolationKind.SWALLOWED_ERROR,
+    ViolationKind.NEVER_AWAITED,
+    ViolationKind.EVENT_LOOP_BLOCKED,
 )
 """The recorder has seen these itself, and no field was read for them."""
 
@@ -61,6 +61,6 @@ class StepProof:
 
 def grounds_of(violation: Violation, *, is_linked: bool) -> Grounds:
     """Return what a step shows. ``is_linked`` says whether it is about the failure's own entry, term or value."""
-    if violation.breach in PLAIN_FACTS:
+    if violation.kind in PLAIN_FACTS:
         return Grounds.FACT
     return Grounds.VIOLATION if violation.is_sure and is_linked else Grounds.INFERENCE

@@ -7,30 +7,30 @@ one of these leads to the next. So all get one remedy, and are one defect.
 from dataclasses import replace
 
 from raftkit.explain.instrumented.lines.flow import Flow
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.execution import Execution
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Life, Place, TraceMark, Write
 from raftkit.invariants.recording.records import Waiting
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import BugPattern, remedies
 from raftkit.trace import SnapshotApplied
 
-_OF_ORDER = (Breach.SNAPSHOT_OVERTAKEN, Breach.SNAPSHOT_WENT_BACK)
+_OF_ORDER = (ViolationKind.SNAPSHOT_OVERTAKEN, ViolationKind.SNAPSHOT_WENT_BACK)
 
 
 def with_remedy(history: History, violation: Violation) -> Violation:
     """Return a violation with the remedy of its pattern, if it is a form of one; else as it is."""
-    if violation.breach is Breach.LOCK_HELD:
+    if violation.kind is ViolationKind.LOCK_HELD:
         return _for_held_lock(history, violation)
     place = violation.step.place
-    is_about_applying = violation.breach in _OF_ORDER or _is_about_last_applied(violation.step)
+    is_about_applying = violation.kind in _OF_ORDER or _is_about_last_applied(violation.step)
     if not is_about_applying or not _follows_new_snapshot(place):
         return violation
     if (send := _send_by_handler(history, place.life)) is None:
         return violation
-    if violation.breach is Breach.SNAPSHOT_OVERTAKEN and isinstance(place, Write):
+    if violation.kind is ViolationKind.SNAPSHOT_OVERTAKEN and isinstance(place, Write):
         # The write that has installed the snapshot is right. The snapshot is late because of who sends it.
         sending = Place(place.life, place.thread, place.position, place.at_ns, place.line, (send,))
         violation = replace(violation, step=Taken(sending, flaw=Flaw.EXACT, also=place.stack[:1]))

@@ -9,12 +9,12 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from raftkit.explain.waits import Blocking, FileLine, Source, Thread, WaitGraph
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.execution import Execution
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Life, Place
 from raftkit.invariants.recording.program import mentions
 from raftkit.invariants.recording.records import NO_SITE, HeldLock, Waiting
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import SECOND, Code, CodeBasis, Failure, ThreadPlace
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.trace import Held, RpcDelivered, RpcSent
@@ -38,7 +38,7 @@ def stuck_threads(history: History, failure: Failure) -> tuple[ThreadPlace, ...]
     """Return the waits that may bear on a failure: first those of the server that it is about."""
     if has_trait(failure.kind, Trait.SAFETY | Trait.RAISED | Trait.TRAFFIC):
         return ()
-    if failure.explanation and failure.explanation.cause == Breach.EVENT_LOOP_BLOCKED.name.lower():
+    if failure.explanation and failure.explanation.cause == ViolationKind.EVENT_LOOP_BLOCKED.name.lower():
         return ()  # the tasks wait for their loop, and not for one another
     source = Source(history.recording.sources, history.recording.outlines)
     waiters, ended = _final_threads(history, source)

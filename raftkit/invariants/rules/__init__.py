@@ -4,9 +4,10 @@ To add a rule:
 
 1. Write a function in any file of this folder, with ``terms.new_terms`` as the model. It gets a ``History``, and yields
    a ``Violation`` for each mistake. Its decorator ``@rule`` names the variables that it needs. No list has to name it.
-2. If its kind of violation is new, add a row to ``Breach`` in ``raftkit/invariants/breaches.py``. Then add an edit of
-   the reference that makes this mistake to ``BUGS`` in ``tests/explain/instrumented/test_breaches.py``.
-   If the mistake fails no test, name it in ``of_passing_runs`` there instead.
+2. If its kind of violation is new, add a row to ``ViolationKind`` in ``raftkit/invariants/violation_kinds.py``. Then
+   add an edit of the reference that makes this mistake to ``BUGS`` in
+   ``tests/explain/instrumented/test_violation_kinds.py``. If the mistake fails no test, name it in ``of_passing_runs``
+   there instead.
 
 That is all for a rule whose certainty is ``HINT``, which only explains failures. Any other also judges runs that pass:
 
@@ -17,8 +18,8 @@ That is all for a rule whose certainty is ``HINT``, which only explains failures
    rests on what a reply means, list it in ``raftkit/invariants/objections.py``.
 6. Add each safe design that looks similar to ``SAFE`` in ``tests/invariants/test_safe_designs.py``.
 
-``pytest tests/invariants tests/explain/instrumented/test_breaches.py`` says which of steps 2 to 4 is missing. A rule
-about a step that only costs time goes into ``raftkit/explain/instrumented/delays/`` instead.
+``pytest tests/invariants tests/explain/instrumented/test_violation_kinds.py`` says which of steps 2 to 4 is missing. A
+rule about a step that only costs time goes into ``raftkit/explain/instrumented/delays/`` instead.
 """
 
 from importlib import import_module

@@ -2,12 +2,12 @@
 
 from collections.abc import Iterator
 
-from raftkit.invariants.breaches import LOGS, Breach
 from raftkit.invariants.recording.history import APPEND, History, Reply
 from raftkit.invariants.recording.log import Log
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import rule
 from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
+from raftkit.invariants.violation_kinds import LOGS, ViolationKind
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace.calls import PaperCall
 
@@ -44,10 +44,10 @@ def _wrongly_accepted(history: History, reply: Reply, term: int, log: Log) -> It
     is_still_current = max(term, reply.place.state.term or 0) <= call.term
     if term > call.term and _has_effect(history, reply):
         text = f"{reply_text(reply)}, although its own term was {term}"
-        yield Violation(Breach.OLD_TERM_ACCEPTED, text, decision, only=LOGS)
+        yield Violation(ViolationKind.OLD_TERM_ACCEPTED, text, decision, only=LOGS)
     elif outcomes == {False} and _has_effect(history, reply):
         text = f"{reply_text(reply)}, although {follows_text(call)}, and its own log {log.text_at(call.named_index)}"
-        yield Violation(Breach.ACCEPTED_ON_ANOTHER_LOG, text, decision)
+        yield Violation(ViolationKind.ACCEPTED_ON_ANOTHER_LOG, text, decision)
     elif False not in outcomes and is_still_current:
         yield from _entries_not_stored(reply)
 
@@ -105,5 +105,5 @@ def _entries_not_stored(reply: Reply) -> Iterator[Violation]:
                 f"but afterwards its log {logs[-1].text_at(index)}"
             )
             step, entries = Omitted(reply.request, (Field.LOG,)), range(index, reply.call.covered_index + 1)
-            yield Violation(Breach.ENTRIES_NOT_STORED, text, step, entries=entries)
+            yield Violation(ViolationKind.ENTRIES_NOT_STORED, text, step, entries=entries)
             return

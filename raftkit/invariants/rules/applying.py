@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import pairwise
 
-from raftkit.invariants.breaches import APPLYING, Breach
 from raftkit.invariants.recording.execution import Execution
 from raftkit.invariants.recording.history import SNAPSHOT, History
 from raftkit.invariants.recording.incarnation import END, Life, Place, TraceMark, Write, Writes
@@ -14,6 +13,7 @@ from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import Certainty, RunSort, rule
 from raftkit.invariants.texts import skipped_no_op_text
 from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
+from raftkit.invariants.violation_kinds import APPLYING, ViolationKind
 from raftkit.model import remedies
 from raftkit.trace import Applied, SnapshotApplied, SnapshotTaken
 from raftkit.trace.calls import PaperCall
@@ -110,14 +110,14 @@ def _wrong_snapshot_index(history: History, place: Place, index: int, request: P
             built = replace(execution.place_of(statement), line=place.line) if statement.ran else place
             text += "" if is_set or index else ". The statement that creates the ApplyMsg sets no index"
             step = Taken(built, "^snapshotindex$") if is_set else Taken(built, flaw=Flaw.EXACT)
-            return Violation(Breach.WRONG_SNAPSHOT_INDEX, text, step)
-    return Violation(Breach.WRONG_SNAPSHOT_INDEX, text, Taken(place, flaw=Flaw.UNKNOWN))
+            return Violation(ViolationKind.WRONG_SNAPSHOT_INDEX, text, step)
+    return Violation(ViolationKind.WRONG_SNAPSHOT_INDEX, text, Taken(place, flaw=Flaw.UNKNOWN))
 
 
 def _snapshot_went_back(history: History, place: TraceMark, index: int, reached: int) -> Violation:
     """Describe a snapshot that ends before the index which the service has reached."""
     text = f"{place.who} gave its service a snapshot up to index {index} {place.when}, after index {reached}"
-    return Violation(Breach.SNAPSHOT_WENT_BACK, text, _step_of_old_snapshot(history, place, index))
+    return Violation(ViolationKind.SNAPSHOT_WENT_BACK, text, _step_of_old_snapshot(history, place, index))
 
 
 def _step_of_old_snapshot(history: History, place: TraceMark, index: int) -> Taken:
@@ -141,10 +141,10 @@ def _wrong_entry(
     is_beyond_own_commit = not is_commit_field_late and state.commit is not None and index > state.commit
     if is_beyond_own_commit and not history.is_committed(index, place.position):
         text = f"{did}, but its {history.name(Field.COMMIT)} is {state.commit}"
-        yield Violation(Breach.WRONG_APPLY, text, Taken(place, "index$"))
+        yield Violation(ViolationKind.WRONG_APPLY, text, Taken(place, "index$"))
     elif (term := state.log.term_at(index)) and history.is_misplaced(event.command, index, term):
         text = f"{did} with a different command than start() accepted for that index in term {term}"
-        yield Violation(Breach.WRONG_APPLY, text, Taken(place, "command$|cmd$"))
+        yield Violation(ViolationKind.WRONG_APPLY, text, Taken(place, "command$|cmd$"))
 
 
 def _out_of_order(
@@ -160,14 +160,14 @@ def _out_of_order(
         yield from _cause_of_gap(history, place, index - 1, text)
         if no_op := skipped_no_op_text(history.trace, event):
             step = Taken(place, "index$", Flaw.DROPPED)
-            yield Violation(Breach.WRONG_APPLY, f"{text}. {no_op}", step, advice=remedies.NO_NO_OP)
+            yield Violation(ViolationKind.WRONG_APPLY, f"{text}. {no_op}", step, advice=remedies.NO_NO_OP)
     elif snapshot and _has_never_counted(place, reached):
         text += (
             f". {history.name(Field.APPLIED)} was not advanced for the snapshot that the service received "
             f"{snapshot.when}"
         )
         yield Violation(
-            Breach.SNAPSHOT_NOT_COUNTED, text, Omitted(snapshot, (Field.APPLIED,), "snap|includ|base")
+            ViolationKind.SNAPSHOT_NOT_COUNTED, text, Omitted(snapshot, (Field.APPLIED,), "snap|includ|base")
         )
     elif snapshot and snapshot is not place.life.born and snapshot.thread != place.thread:
         # The applier had copied its entries and released the lock when another thread handed over the snapshot.
@@ -176,15 +176,20 @@ def _out_of_order(
             f"gave the service index {index}"
         )
         yield Violation(
-            Breach.SNAPSHOT_OVERTAKEN, text, Taken(snapshot, flaw=Flaw.EXACT, also=place.stack[:1])
+            ViolationKind.SNAPSHOT_OVERTAKEN, text, Taken(snapshot, flaw=Flaw.EXACT, also=place.stack[:1])
         )
     elif 0 < index <= reached and (reading := _read_of_unchanged_count(history, place)):
         text += f". {history.name(Field.APPLIED)} has been {place.state.applied} since the server started"
         yield Violation(
-            Breach.WRONG_APPLY, text, reading, advice="raise last_applied for each entry that is applied"
+            ViolationKind.WRONG_APPLY,
+            text,
+            reading,
+            advice="raise last_applied for each entry that is applied",
         )
     yield Violation(
-        Breach.WRONG_APPLY, text, Taken(place, "index$", Flaw.DROPPED if index > reached else Flaw.VALUE)
+        ViolationKind.WRONG_APPLY,
+        text,
+        Taken(place, "index$", Flaw.DROPPED if index > reached else Flaw.VALUE),
     )
 
 
@@ -230,11 +235,11 @@ def _cause_of_gap(history: History, place: TraceMark, skipped_to: int, text: str
                 "entries that it had applied"
             )
             advice = f"do not save {name}; after a restart, begin at the snapshot's index, or at 0"
-            yield Violation(Breach.WRONG_APPLY, text, Taken(write, flaw=Flaw.EXACT), advice=advice)
+            yield Violation(ViolationKind.WRONG_APPLY, text, Taken(write, flaw=Flaw.EXACT), advice=advice)
     elif log.base == skipped_to:
         text += f". It had installed a snapshot up to index {log.base} {write.when}, which the service has not received"
         step = Taken(write, flaw=Flaw.EXACT, also=_builder_of_snapshot_msg(history.program))
-        yield Violation(Breach.SNAPSHOT_OVERTAKEN, text, step, advice=remedies.SNAPSHOT_FIRST)
+        yield Violation(ViolationKind.SNAPSHOT_OVERTAKEN, text, step, advice=remedies.SNAPSHOT_FIRST)
 
 
 def _builder_of_snapshot_msg(program: Program) -> tuple[int, ...]:
@@ -273,7 +278,9 @@ def _lowered_last_applied(history: History, change: Writes) -> Violation:
     write, name = change.lowering(Field.APPLIED), history.name(Field.APPLIED)
     text = f"{write.who} lowered {name} from {write.old} to {write.new} {write.when}"
     advice = f"never lower last_applied: {_instead_of_lowering(history, write)}"
-    return Violation(Breach.WRONG_APPLY, text, Taken(write, flaw=Flaw.VALUE), only=APPLYING, advice=advice)
+    return Violation(
+        ViolationKind.WRONG_APPLY, text, Taken(write, flaw=Flaw.VALUE), only=APPLYING, advice=advice
+    )
 
 
 def _instead_of_lowering(history: History, write: Write) -> str:

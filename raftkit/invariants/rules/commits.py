@@ -4,7 +4,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
-from raftkit.invariants.breaches import APPLYING, Breach
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Life, Write
 from raftkit.invariants.recording.log import Log
@@ -13,6 +12,7 @@ from raftkit.invariants.rule import rule
 from raftkit.invariants.rules.matches import OLD_REPLY
 from raftkit.invariants.rules.snapshots import request_with_snapshot
 from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation, servers_text
+from raftkit.invariants.violation_kinds import APPLYING, ViolationKind
 from raftkit.model import BugPattern, remedies
 
 
@@ -93,7 +93,7 @@ def _commit_at_start(life: Life) -> _Commit | None:
 def _by_follower(history: History, commit: _Commit) -> Iterator[Violation]:
     """Check that a server that does not lead commits only an entry which it has, and which a leader has committed."""
     write, log, index, did = commit
-    breach, step = Breach.FOLLOWER_COMMITTED, Taken(write, flaw=Flaw.VALUE)
+    kind, step = ViolationKind.FOLLOWER_COMMITTED, Taken(write, flaw=Flaw.VALUE)
     committed_term = history.committed_term(index, write.position)
     if not history.is_committed(index, write.position):
         if history.is_committed_unrecorded(index, write.at_ns):
@@ -104,18 +104,16 @@ def _by_follower(history: History, commit: _Commit) -> Iterator[Violation]:
                 f"{write.state.term}"
             )
             decision = Taken(write, flaw=Flaw.DECISION)
-            yield Violation(Breach.ACTED_AS_LEADER, text, decision, only=breach.harm, advice=OLD_REPLY)
+            yield Violation(ViolationKind.ACTED_AS_LEADER, text, decision, only=kind.harm, advice=OLD_REPLY)
         else:
-            yield Violation(
-                breach, f"{did} it is not the leader, and no leader has committed that index", step
-            )
+            yield Violation(kind, f"{did} it is not the leader, and no leader has committed that index", step)
     elif index > log.last:  # the index is committed, so only applying it can go wrong
         yield Violation(
-            breach, f"{did} its log ends at index {log.last}", step, only=APPLYING, may_be_safe=True
+            kind, f"{did} its log ends at index {log.last}", step, only=APPLYING, may_be_safe=True
         )
     elif committed_term not in (None, log.term_at(index)):
         text = f"{did} its log {log.text_at(index)}, and the committed entry has term {committed_term}"
-        yield Violation(breach, text, step)
+        yield Violation(kind, text, step)
 
 
 def _by_leader(history: History, commit: _Commit) -> Iterator[Violation]:
@@ -123,7 +121,7 @@ def _by_leader(history: History, commit: _Commit) -> Iterator[Violation]:
     write, log, index, did = commit
     if (term := log.term_at(index)) is None:
         text = f"{did} its log ends at index {log.last}"
-        yield Violation(Breach.COMMITTED_WITHOUT_MAJORITY, text, Taken(write, flaw=Flaw.VALUE))
+        yield Violation(ViolationKind.COMMITTED_WITHOUT_MAJORITY, text, Taken(write, flaw=Flaw.VALUE))
     elif not history.quorum.is_majority(holders := history.holders(index, term, write.position)):
         yield from _without_majority(history, commit, holders)
     elif term != write.state.term:
@@ -133,7 +131,10 @@ def _by_leader(history: History, commit: _Commit) -> Iterator[Violation]:
         is_everywhere = len(holders) == history.quorum.size  # then no leader can overwrite it (Raft §5.4.2)
         step = Taken(write, flaw=Flaw.DECISION)
         yield Violation(
-            Breach.COMMITTED_OLD_TERM, text, step, may_be_safe=is_everywhere or _is_covered(history, commit)
+            ViolationKind.COMMITTED_OLD_TERM,
+            text,
+            step,
+            may_be_safe=is_everywhere or _is_covered(history, commit),
         )
 
 
@@ -154,14 +155,14 @@ def _without_majority(history: History, commit: _Commit, holders: set[int]) -> I
         is_kept = election and (election.state.match or {}).get(peer) == match
         if election and is_kept and is_counted_wrongly and Field.MATCH in history.variables:
             text += f". {history.slot_name(Field.MATCH, peer)} has been {match} since its election {election.when}"
-            yield Violation(Breach.MATCH_KEPT, text, Omitted(election, (Field.MATCH,), "^0$"))
+            yield Violation(ViolationKind.MATCH_KEPT, text, Omitted(election, (Field.MATCH,), "^0$"))
     yield too_few_copies(history, write, text, len(holders))
 
 
 def too_few_copies(history: History, commit: Write, text: str, copies: int) -> Violation:
     """Describe a wrong count of an entry's copies. Exactly half comes from a median that only suits odd numbers."""
     violation = Violation(
-        Breach.COMMITTED_WITHOUT_MAJORITY, text, Taken(commit, flaw=Flaw.VALUE, count=copies)
+        ViolationKind.COMMITTED_WITHOUT_MAJORITY, text, Taken(commit, flaw=Flaw.VALUE, count=copies)
     )
     if 2 * copies != (size := history.quorum.size):
         return violation

@@ -3,13 +3,13 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Life, Place, TraceMark, Write, Writes
 from raftkit.invariants.recording.variables import CANDIDATE, LEADER, NOBODY, OTHER_ROLE, Field
 from raftkit.invariants.rule import RunSort, rule
 from raftkit.invariants.rules.requests import TERM
 from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation, servers_text
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import BugPattern, remedies
 from raftkit.trace import RpcSent, Started, StateRead
 
@@ -94,32 +94,34 @@ def _acted_as_leader(act: TraceMark, term: int, role: str, *, has_led: bool) -> 
     """Describe a server that acts as the leader of a term in which it has only had other roles."""
     truth = "it is not the leader of" if role == OTHER_ROLE else f"it is a {role} in"
     text = f"{act.who} acted as the leader of term {term} {act.when}, but {truth} that term"
-    breach = Breach.ACTED_AS_LEADER
+    kind = ViolationKind.ACTED_AS_LEADER
     if not act.shows(RpcSent):
-        return Violation(breach, text, Taken(act))
+        return Violation(kind, text, Taken(act))
     if not has_led:  # a test of the role is missing somewhere
-        return Violation(breach, text, Taken(act, flaw=Flaw.UNKNOWN))
+        return Violation(kind, text, Taken(act, flaw=Flaw.UNKNOWN))
     # It has tested its role, was deposed, and has then read its new term for the request.
     pattern = BugPattern.DEPOSED_LEADER_SENDS
-    return Violation(breach, text, Taken(act, TERM), advice=remedies.BUILD_AS_LEADER, pattern=pattern)
+    return Violation(kind, text, Taken(act, TERM), advice=remedies.BUILD_AS_LEADER, pattern=pattern)
 
 
 def _changed_term_on_winning(write: Write, term: int) -> Violation:
     """Describe a winner that has moved on to a term in which nobody voted for it."""
     text = f"{write.who} won term {write.old}, and changed its term to {term} as it became the leader {write.when}"
     advice = "do not change current_term when the server wins the election"
-    return Violation(Breach.ELECTED_WITHOUT_MAJORITY, text, Taken(write, flaw=Flaw.EXACT), advice=advice)
+    return Violation(
+        ViolationKind.ELECTED_WITHOUT_MAJORITY, text, Taken(write, flaw=Flaw.EXACT), advice=advice
+    )
 
 
 def _stayed_leader(write: Write, term: int) -> Violation:
     """Describe a leader that has adopted a later term without stepping down."""
     text = f"{write.who} moved to term {term} {write.when}, and stayed the leader without an election"
-    return Violation(Breach.STAYED_LEADER, text, Omitted(write, (Field.ROLE,), "follow|cand"))
+    return Violation(ViolationKind.STAYED_LEADER, text, Omitted(write, (Field.ROLE,), "follow|cand"))
 
 
 def _elected_without_majority(history: History, write: Write, term: int) -> Violation:
     """Describe a win with too few votes. Blame the test of the last reply if that must not count; or else the count."""
-    breach, voters = Breach.ELECTED_WITHOUT_MAJORITY, history.voters(write.server, term, write.position)
+    kind, voters = ViolationKind.ELECTED_WITHOUT_MAJORITY, history.voters(write.server, term, write.position)
     text = f"{write.who} became the leader of term {term} {write.when}, but "
     if _has_stood(history, write, term):
         text += f"only {servers_text(voters)} of {history.quorum.size} servers had voted for it in that term"
@@ -132,8 +134,8 @@ def _elected_without_majority(history: History, write: Write, term: int) -> Viol
         )
     if remark := _miscounted_reply(write, term):
         step = Taken(write, flaw=Flaw.DECISION, remark=remark)
-        return Violation(breach, text, step, inputs=("granted",), advice=COUNT_OF_VOTES)
-    return Violation(breach, text, Taken(write, flaw=Flaw.DECISION, count=len(voters)), inputs=())
+        return Violation(kind, text, step, inputs=("granted",), advice=COUNT_OF_VOTES)
+    return Violation(kind, text, Taken(write, flaw=Flaw.DECISION, count=len(voters)), inputs=())
 
 
 def _has_stood(history: History, win: Write, term: int) -> bool:

@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import VOTE, History
 from raftkit.invariants.recording.incarnation import Write
 from raftkit.invariants.recording.replay import ONE_UPDATE_NS
@@ -10,6 +9,7 @@ from raftkit.invariants.recording.variables import CANDIDATE, LEADER, NOBODY, Fi
 from raftkit.invariants.rule import Certainty, rule
 from raftkit.invariants.rules.votes import CastVote, first_votes, up_to_date_outcomes
 from raftkit.invariants.violation import Flaw, SaveTrial, Taken, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model.promise import Promise, PromiseKind
 from raftkit.trace import Persisted
 
@@ -45,7 +45,7 @@ def cleared_votes(history: History) -> Iterator[Violation]:
             advice = "set current_term and voted_for together, and only then persist"
         step = Taken(write, flaw=Flaw.EXACT)
         trial = _trial_of_next_save(vote, write)
-        yield Violation(Breach.VOTE_CLEARED, text, step, advice=advice, has_effect=False, trial=trial)
+        yield Violation(ViolationKind.VOTE_CLEARED, text, step, advice=advice, has_effect=False, trial=trial)
 
 
 def _trial_of_next_save(vote: CastVote, write: Write) -> SaveTrial | None:

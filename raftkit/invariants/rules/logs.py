@@ -4,13 +4,13 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import pairwise
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import MOST_ENTRIES, History, cut_without_new_start
 from raftkit.invariants.recording.incarnation import TraceMark, Write, Writes
 from raftkit.invariants.recording.log import Log
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import rule
 from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import remedies
 from raftkit.trace import SnapshotTaken
 
@@ -56,7 +56,7 @@ def _start_not_moved(history: History, write: Write, index: int) -> Violation:
         f"{write.who} trimmed its log for a snapshot up to index {index} {write.when}, and did not change "
         f"{history.name(Field.BASE)}"
     )
-    return Violation(Breach.WRONG_COMPACTION, text, Omitted(write, (Field.BASE,)), may_be_safe=True)
+    return Violation(ViolationKind.WRONG_COMPACTION, text, Omitted(write, (Field.BASE,)), may_be_safe=True)
 
 
 def _wrongly_deleted(history: History, change: Writes, old: Log, new: Log) -> tuple[int, str] | None:
@@ -89,7 +89,7 @@ def _entry_deleted(history: History, change: Writes, index: int, why: str, old: 
     text = f"{cut.who} deleted index {index} from its log {cut.when}{_request_clause(cut)}. {why}"
     step = Taken(cut, flaw=Flaw.STEP if new.base == old.base else Flaw.EXACT)
     wrong = Violation(
-        Breach.ENTRY_DELETED,
+        ViolationKind.ENTRY_DELETED,
         text,
         step,
         advice=_advice_on_cut(history, cut, old, new),
@@ -142,7 +142,7 @@ def _advice_on_cut(history: History, cut: Write, old: Log, new: Log) -> str | No
             "ignore a snapshot that ends at or before commit_index. If the log has the snapshot's last entry (same "
             "index and term), keep the later entries; otherwise discard the whole log"
         )
-    return Breach.WRONG_COMPACTION.advice if got and got.shows(SnapshotTaken) else None
+    return ViolationKind.WRONG_COMPACTION.advice if got and got.shows(SnapshotTaken) else None
 
 
 def snapshot_index(history: History, got: TraceMark) -> int | None:
@@ -164,7 +164,7 @@ def _conflicting_tail_kept(change: Writes, old: Log, new: Log) -> Iterator[Viola
                 f"{write.when}{_request_clause(write)}, but kept the next entry, which has term {next_term}"
             )
             yield Violation(
-                Breach.ENTRIES_NOT_STORED, text, Taken(write), entries=range(index + 1, new.last + 1)
+                ViolationKind.ENTRIES_NOT_STORED, text, Taken(write), entries=range(index + 1, new.last + 1)
             )
 
 
@@ -182,12 +182,14 @@ def _invented_entry(history: History, change: Writes, old: Log, new: Log) -> Vio
                 (f"{did}, but it is the leader of term {change.after.term}"),
                 "set a new entry's term to current_term",
             )
-            return Violation(Breach.WRONG_ENTRY, text, Taken(write, "term$"), advice=advice, entries=entries)
+            return Violation(
+                ViolationKind.WRONG_ENTRY, text, Taken(write, "term$"), advice=advice, entries=entries
+            )
         if not (history.leads(write) or history.has_won(write, change.after)):
             text = (
                 f"{did}{_request_clause(write)}. It is not the leader, and no other server has had that entry"
             )
-            return Violation(Breach.WRONG_ENTRY, text, Taken(write), entries=entries, led_term=term)
+            return Violation(ViolationKind.WRONG_ENTRY, text, Taken(write), entries=entries, led_term=term)
     return None
 
 

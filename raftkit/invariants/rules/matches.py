@@ -4,7 +4,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from raftkit.course.syntax_tree import Form
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.data_flow import setters
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Life, Place, TraceMark, Write, Writes
@@ -13,13 +12,14 @@ from raftkit.invariants.recording.variables import Field, State
 from raftkit.invariants.rule import Certainty, rule
 from raftkit.invariants.rules.elections import last_promotion
 from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import LATE_INDEX_NS
 
 OLD_REPLY = (
     "if a reply has a higher term, adopt that term. Then ignore the reply unless this server is still the leader and "
     "the request's term is still current_term"
 )
-RESET_MATCH = Breach.MATCH_KEPT.advice
+RESET_MATCH = ViolationKind.MATCH_KEPT.advice
 
 
 @rule(Field.TERM, Field.LOG, Field.MATCH)
@@ -68,21 +68,23 @@ def match_too_high(write: Write, slot: str, index: int, why: str) -> Violation:
     text = f"{write.who} set {slot} to {index} {write.when}, but {why}"
     value, decision = Taken(write, flaw=Flaw.VALUE), Taken(write, flaw=Flaw.DECISION)
     if (call := write.reply_at_hand()) is None:
-        return Violation(Breach.WRONG_MATCH, text, value)
+        return Violation(ViolationKind.WRONG_MATCH, text, value)
     if call.is_vote_request:
-        return Violation(Breach.WRONG_MATCH, text, value, advice=RESET_MATCH)
+        return Violation(ViolationKind.WRONG_MATCH, text, value, advice=RESET_MATCH)
     term = write.state.term
     if call.term != term:
         text += f". The reply answers a request of term {call.term}; {write.who} is in term {term}"
-        return Violation(Breach.WRONG_MATCH, text, decision, inputs=(Field.TERM,), advice=OLD_REPLY)
+        return Violation(ViolationKind.WRONG_MATCH, text, decision, inputs=(Field.TERM,), advice=OLD_REPLY)
     if call.accepts(call.reply_fields) is False:
         return Violation(
-            Breach.WRONG_MATCH, f"{text}. The reply is a refusal; {write.who} is in term {term}", decision
+            ViolationKind.WRONG_MATCH,
+            f"{text}. The reply is a refusal; {write.who} is in term {term}",
+            decision,
         )
     text += f". The reply answers a request that ends at index {call.covered_index}"
     if index <= call.covered_index:  # the leader has only believed the reply
-        return Violation(Breach.WRONG_MATCH, text, Taken(write, flaw=Flaw.UNKNOWN), advice="")
-    return Violation(Breach.WRONG_MATCH, text, value)
+        return Violation(ViolationKind.WRONG_MATCH, text, Taken(write, flaw=Flaw.UNKNOWN), advice="")
+    return Violation(ViolationKind.WRONG_MATCH, text, value)
 
 
 @rule(Field.TERM, Field.MATCH, certainty=Certainty.BY_ITSELF)
@@ -108,7 +110,7 @@ def kept_matches(history: History) -> Iterator[Violation]:
                 f"{write.state.term} when it sent its first request"
             )
             yield Violation(
-                Breach.MATCH_KEPT, text, Omitted(election, (Field.MATCH,), "^0$"), has_effect=False
+                ViolationKind.MATCH_KEPT, text, Omitted(election, (Field.MATCH,), "^0$"), has_effect=False
             )
 
 

@@ -4,7 +4,6 @@ from collections import defaultdict
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.harm import SAFETY
 from raftkit.invariants.recording.history import APPEND, SNAPSHOT, VOTE, History, Reply
 from raftkit.invariants.recording.incarnation import TraceMark
@@ -15,6 +14,7 @@ from raftkit.invariants.rule import Certainty, rule
 from raftkit.invariants.rules.tester import indexes_in_snapshots
 from raftkit.invariants.texts import field_text
 from raftkit.invariants.violation import Taken, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import MS
 from raftkit.model import paper_rules as paper
 from raftkit.trace.calls import PaperCall
@@ -66,7 +66,7 @@ def _wrong_request(place: TraceMark, call: PaperCall, wrong: _WrongField, *, has
     keys = call.request.args if type(call.request.args) is dict else ()
     key = next((key for key in keys if type(key) is str and mentions(wrong.names, [key])), None)
     return Violation(
-        Breach.WRONG_REQUEST,
+        ViolationKind.WRONG_REQUEST,
         f"{did}, but {wrong.text}{_since_then(place, call, wrong)}",
         Taken(place, wrong.names),
         only=SAFETY if wrong.names == TERM else None,
@@ -301,7 +301,7 @@ def after_unread_cut(history: History) -> Iterator[Violation]:
                 f"S{call.target} a request with prev_log_index {call.named_index}, which is inside that snapshot"
             )
             advice = "include the entries in the snapshot whenever you compute an index"
-            yield Violation(Breach.WRONG_REQUEST, text, Taken(place, PREV_INDEX), advice=advice)
+            yield Violation(ViolationKind.WRONG_REQUEST, text, Taken(place, PREV_INDEX), advice=advice)
             return
 
 

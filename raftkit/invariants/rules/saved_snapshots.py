@@ -4,7 +4,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import dropwhile
 
-from raftkit.invariants.breaches import SAVES, Breach
 from raftkit.invariants.harm import Harm
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Place, TraceMark, Write
@@ -13,6 +12,7 @@ from raftkit.invariants.rule import Certainty, RunSort, rule
 from raftkit.invariants.rules.logs import log_changes, snapshot_index
 from raftkit.invariants.rules.saving import is_save
 from raftkit.invariants.violation import Flaw, Omitted, SaveTrial, Taken, Violation
+from raftkit.invariants.violation_kinds import SAVES, ViolationKind
 from raftkit.model import LATE_INDEX_NS
 from raftkit.model.promise import Promise, PromiseKind
 from raftkit.trace import Applied, Persisted, SnapshotApplied, SnapshotTaken
@@ -63,7 +63,7 @@ def saved_before_cut(history: History) -> Iterator[Violation]:
                 f"{save.who} saved a snapshot up to index {index} {save.when}, with a log that still began after index "
                 f"{first.log.base}. It restarted {restart.when} from that snapshot and that log, which do not match"
             )
-            yield Violation(Breach.SAVED_BEFORE_CUT, text, _save_and_later_cut(history, save))
+            yield Violation(ViolationKind.SAVED_BEFORE_CUT, text, _save_and_later_cut(history, save))
 
 
 @rule(Field.LOG, not_with=RunSort.FILES, certainty=Certainty.BY_ITSELF)
@@ -83,7 +83,7 @@ def torn_saves(history: History) -> Iterator[Violation]:
         promise = Promise(kind=PromiseKind.ENTRY, server=save.server, term=new.base_term or 0, index=new.base)
         step = _save_and_later_cut(history, save)
         yield Violation(
-            Breach.SAVED_BEFORE_CUT, text, step, has_effect=False, trial=SaveTrial(promise, save.line)
+            ViolationKind.SAVED_BEFORE_CUT, text, step, has_effect=False, trial=SaveTrial(promise, save.line)
         )
 
 
@@ -176,7 +176,7 @@ def _snapshot_erased(restart: TraceMark, save: TraceMark, base: int) -> Violatio
         "pass the current snapshot to every save; if you keep the snapshot in a field, restore that field after a "
         "restart"
     )
-    return Violation(Breach.SNAPSHOT_NOT_SAVED, text, Taken(save, flaw=Flaw.UNKNOWN), advice=advice)
+    return Violation(ViolationKind.SNAPSHOT_NOT_SAVED, text, Taken(save, flaw=Flaw.UNKNOWN), advice=advice)
 
 
 def _snapshot_not_saved(restart: TraceMark, save: TraceMark, base: int, loaded_index: int) -> Violation:
@@ -191,7 +191,7 @@ def _snapshot_not_saved(restart: TraceMark, save: TraceMark, base: int, loaded_i
     change = next((each for each in changes if each.before.log and each.before.log.base != base), None)
     cut = change.move_of_log_start() if change else None
     place = cut if cut and cut.thread != save.thread else save
-    return Violation(Breach.SNAPSHOT_NOT_SAVED, text, Taken(place, flaw=Flaw.UNKNOWN))
+    return Violation(ViolationKind.SNAPSHOT_NOT_SAVED, text, Taken(place, flaw=Flaw.UNKNOWN))
 
 
 def cut_without_saved_snapshot(history: History, write: Write, index: int) -> Iterator[Violation]:
@@ -202,7 +202,7 @@ def cut_without_saved_snapshot(history: History, write: Write, index: int) -> It
     text = f"{write.who} trimmed its log up to index {index} {write.when}, and gave the persister no snapshot"
     save = next((mark for mark in around if mark.shows(Persisted) and mark.position > write.position), None)
     step = _call_of_save(history, save, write) if save else Omitted(write, SAVES, function=SAVES)
-    yield Violation(Breach.SNAPSHOT_NOT_SAVED, text, step, only=Harm.COMPACTION)
+    yield Violation(ViolationKind.SNAPSHOT_NOT_SAVED, text, step, only=Harm.COMPACTION)
 
 
 def _call_of_save(history: History, save: TraceMark, write: Write) -> Taken:

@@ -4,7 +4,6 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from raftkit.invariants.breaches import SAVES, Breach
 from raftkit.invariants.harm import Harm
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import END, Life, Place, TraceMark, Write
@@ -13,6 +12,7 @@ from raftkit.invariants.recording.variables import NOBODY, OF_THE_LOG, Field, St
 from raftkit.invariants.rule import Certainty, RunSort, rule
 from raftkit.invariants.rules.votes import cannot_count
 from raftkit.invariants.violation import Flaw, Omitted, SaveTrial, Taken, Violation
+from raftkit.invariants.violation_kinds import SAVES, ViolationKind
 from raftkit.model.promise import Promise, PromiseKind
 from raftkit.support.text import listed
 from raftkit.trace import Persisted
@@ -58,7 +58,7 @@ def _left_out_of_save(history: History, save: TraceMark) -> Iterator[Violation]:
                 f"{save.who} saved {save.when}, but the code that persists state does not read "
                 f"{history.name(variable)}"
             )
-            yield Violation(Breach.NOT_RESTORED, text, Taken(save, flaw=Flaw.MISSING), only=harm)
+            yield Violation(ViolationKind.NOT_RESTORED, text, Taken(save, flaw=Flaw.MISSING), only=harm)
 
 
 def _not_saved(history: History, place: TraceMark, disk: TraceMark) -> Violation | None:
@@ -165,7 +165,7 @@ def _unsaved_write(place: TraceMark, call: PaperCall, saved: State, write: Write
     left = f"{'sent' if place.sent else 'answered'} {call.kind.value} {place.when}"
     text = f"{write.who} set {what} in memory {write.when}, but had not persisted it when it {left}"
     step = Omitted(write, SAVES, function=SAVES, shown_by=is_save, otherwise=write)
-    return Violation(Breach.NOT_SAVED, text, step, only=_HARMS[write.variable])
+    return Violation(ViolationKind.NOT_SAVED, text, step, only=_HARMS[write.variable])
 
 
 @rule(Field.TERM, not_with=RunSort.FILES)
@@ -192,11 +192,11 @@ def _lost_since(history: History, before: Life, restart: TraceMark) -> Iterator[
         if variable is Field.VOTE and _abstains_after_restart(history):
             continue
         text = f"{restart.who} restarted {restart.when} with {both_values} when it last persisted its state"
-        harm = Breach.NOT_RESTORED.harm | _HARMS.get(variable, Harm.SAVED_ENTRIES)
+        harm = ViolationKind.NOT_RESTORED.harm | _HARMS.get(variable, Harm.SAVED_ENTRIES)
         step = _step_that_lost(history, save, restart, variable)
         promise = _broken_promise(history, before, restart.life, variable)
         yield Violation(
-            Breach.NOT_RESTORED,
+            ViolationKind.NOT_RESTORED,
             text,
             step,
             only=harm,

@@ -4,7 +4,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import dropwhile
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.harm import Harm
 from raftkit.invariants.recording.history import History, cut_without_new_start
 from raftkit.invariants.recording.incarnation import TraceMark, Write, Writes
@@ -14,6 +13,7 @@ from raftkit.invariants.rule import Certainty, RunSort, rule
 from raftkit.invariants.rules.logs import log_changes
 from raftkit.invariants.rules.saved_snapshots import cut_without_saved_snapshot
 from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation, overdue_ns
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.trace import SnapshotTaken
 from raftkit.trace.calls import PaperCall
 
@@ -29,7 +29,7 @@ def wrong_compactions(history: History) -> Iterator[Violation]:
                 # A log with wrong indexes soon fails a test. If none fails, the fields may rather be misread.
                 yield (
                     replace(violation, may_be_safe=True)
-                    if violation.breach is Breach.WRONG_COMPACTION
+                    if violation.kind is ViolationKind.WRONG_COMPACTION
                     else violation
                 )
 
@@ -42,17 +42,19 @@ def _wrong_start(history: History, change: Writes, old: Log, new: Log) -> Iterat
     did = f"{write.who} moved the start of its log from index {old.base} to {new.base} {write.when}"
     true_term = history.committed_term(new.base, change.position)
     if new.base < old.base:
-        yield Violation(Breach.WRONG_COMPACTION, f"{did}, backwards", Taken(write, flaw=Flaw.EXACT))
+        yield Violation(ViolationKind.WRONG_COMPACTION, f"{did}, backwards", Taken(write, flaw=Flaw.EXACT))
     elif new.base not in history.snapshots:
         yield Violation(
-            Breach.WRONG_COMPACTION, f"{did}, but no snapshot ends there", Taken(write, flaw=Flaw.VALUE)
+            ViolationKind.WRONG_COMPACTION,
+            f"{did}, but no snapshot ends there",
+            Taken(write, flaw=Flaw.VALUE),
         )
     elif new.last > max(old.last, new.base) and not _may_have_got(history, write, new.last):
         # It has dropped too few entries, so the rest have higher indexes now.
         text = f"{did}, and shifted its entries too: its last index grew from {old.last} to {new.last}"
         moved = range(new.base + 1, new.last + 1)
         yield Violation(
-            Breach.WRONG_COMPACTION, text, _wrong_or_missing_write(change, Field.LOG), entries=moved
+            ViolationKind.WRONG_COMPACTION, text, _wrong_or_missing_write(change, Field.LOG), entries=moved
         )
     elif true_term is not None and new.base_term not in (None, true_term):
         text = (
@@ -63,7 +65,7 @@ def _wrong_start(history: History, change: Writes, old: Log, new: Log) -> Iterat
         is_installed = request and request.is_snapshot
         advice = "keep the request's last_included_term as the term of that entry" if is_installed else None
         yield Violation(
-            Breach.WRONG_SNAPSHOT_TERM, text, step, advice=advice, may_be_safe=not _is_sent(write, new)
+            ViolationKind.WRONG_SNAPSHOT_TERM, text, step, advice=advice, may_be_safe=not _is_sent(write, new)
         )
 
 
@@ -103,7 +105,9 @@ def due_compactions(history: History) -> Iterator[Violation]:
             text = (
                 f"{got.who} got a snapshot up to index {got.event.index} {got.when}, but did not trim its log"
             )
-            yield Violation(Breach.WRONG_COMPACTION, text, Omitted(got, OF_THE_LOG), only=Harm.COMPACTION)
+            yield Violation(
+                ViolationKind.WRONG_COMPACTION, text, Omitted(got, OF_THE_LOG), only=Harm.COMPACTION
+            )
     for change, old, new in log_changes(history):
         if new.base > old.base:
             yield from cut_without_saved_snapshot(history, change.write_of(Field.BASE, Field.LOG), new.base)
@@ -131,7 +135,7 @@ def tails_behind_snapshots(history: History) -> Iterator[Violation]:
                 f"and kept its entries up to index {new.last}, although its log {old.text_at(new.base, is_past=True)}"
             )
             yield Violation(
-                Breach.TAIL_KEPT,
+                ViolationKind.TAIL_KEPT,
                 text,
                 _call_for_leader(history, write),
                 entries=range(new.base + 1, new.last + 1),

@@ -3,13 +3,13 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.harm import SAFETY
 from raftkit.invariants.recording.history import APPEND, SNAPSHOT, VOTE, History, Reply
 from raftkit.invariants.recording.incarnation import Write
 from raftkit.invariants.recording.variables import CANDIDATE, FOLLOWER, Field
 from raftkit.invariants.rule import Certainty, rule
 from raftkit.invariants.violation import ONCE_NS, Flaw, Omitted, Taken, Violation, overdue_ns
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import LATE_INDEX_NS
 
 
@@ -25,7 +25,7 @@ def new_terms(history: History) -> Iterator[Violation]:
         if new < old:
             text = f"{write.who} lowered {name} from {write.old} to {write.new} {write.when}"
             yield Violation(
-                Breach.TERM_WENT_BACK,
+                ViolationKind.TERM_WENT_BACK,
                 text,
                 Taken(write, flaw=Flaw.DECISION),
                 may_be_safe=not write.first_showing(lambda state: state.term),
@@ -33,7 +33,7 @@ def new_terms(history: History) -> Iterator[Violation]:
         elif change.after.role == FOLLOWER and (heard := _term_overshot(write, old, new)) is not None:
             text = f"{write.who} got term {heard} in a message, and set {name} to {new} {write.when}"
             yield Violation(
-                Breach.TERM_IGNORED, text, Taken(write, flaw=Flaw.VALUE), only=SAFETY, may_be_safe=True
+                ViolationKind.TERM_IGNORED, text, Taken(write, flaw=Flaw.VALUE), only=SAFETY, may_be_safe=True
             )
 
 
@@ -76,7 +76,7 @@ def wrong_reply_term(reply: Reply) -> Violation | None:
     if any(state.term in (reply.term, None) for state in reply.states()):
         return None
     text = f"{_answered_text(reply)} with term {reply.term}, but its term is {reply.place.state.term}"
-    return Violation(Breach.WRONG_REPLY_TERM, text, Taken(reply.place, "^term$"))
+    return Violation(ViolationKind.WRONG_REPLY_TERM, text, Taken(reply.place, "^term$"))
 
 
 def _reply_to_leader(reply: Reply) -> Iterator[Violation]:
@@ -93,11 +93,11 @@ def _reply_to_leader(reply: Reply) -> Iterator[Violation]:
         yield from _later_term_ignored(reply)
     elif hides_own_term:
         text = f"{did} with term {reply.term}, although its own term is {state.term}"
-        yield Violation(Breach.WRONG_REPLY_TERM, text, Taken(place, "^term$"), ONCE_NS)
+        yield Violation(ViolationKind.WRONG_REPLY_TERM, text, Taken(place, "^term$"), ONCE_NS)
     elif is_rival_candidate and overdue_ns(place, lambda later: later.role != CANDIDATE):
         step = Omitted(request, (Field.ROLE,), "follow")
         yield Violation(
-            Breach.CANDIDATE_WENT_ON, f"{did}, and stayed a candidate in that term", step, ONCE_NS
+            ViolationKind.CANDIDATE_WENT_ON, f"{did}, and stayed a candidate in that term", step, ONCE_NS
         )
 
 
@@ -109,5 +109,5 @@ def _later_term_ignored(reply: Reply) -> Iterator[Violation]:
     text = f"{_answered_text(reply)}, and stayed in term {reply.place.state.term}"
     step = Omitted(reply.request, (Field.TERM,))
     if reply.is_yes and reply.call.brought_entries:
-        yield Violation(Breach.TERM_IGNORED, text, step, only=SAFETY)
-    yield Violation(Breach.TERM_IGNORED, text, step, ONCE_NS)
+        yield Violation(ViolationKind.TERM_IGNORED, text, step, only=SAFETY)
+    yield Violation(ViolationKind.TERM_IGNORED, text, step, ONCE_NS)

@@ -4,13 +4,13 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
-from raftkit.invariants.breaches import DELAY, Breach
 from raftkit.invariants.recording.execution import Execution
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import TraceMark
 from raftkit.invariants.recording.variables import LEADER, Field, State
 from raftkit.invariants.rule import Certainty, RunSort, rule
 from raftkit.invariants.violation import ONCE_NS, Flaw, Omitted, Taken, Violation, overdue_ns
+from raftkit.invariants.violation_kinds import DELAY, ViolationKind
 from raftkit.model import LATE_INDEX_NS
 from raftkit.trace import SnapshotTaken, Started, StateRead
 
@@ -35,7 +35,7 @@ class _Answer(NamedTuple):
         """Describe this answer as wrong, given what it claims and what contradicts that."""
         method = "start()" if self.is_of_start else "get_state()"
         text = f"{self.place.who} said in {method} {self.place.when} that {claim}"
-        return Violation(Breach.WRONG_ANSWER, text, step, advice=advice)
+        return Violation(ViolationKind.WRONG_ANSWER, text, step, advice=advice)
 
     def blame_term(self) -> Taken:
         """``get_state`` returns term and role; ``start`` returns index, term and role."""
@@ -169,4 +169,4 @@ def _index_in_snapshot(place: TraceMark, index: int, covered: int) -> Violation:
     text = (
         f"After its snapshot at index {covered}, {place.who} returned index {index} from start() {place.when}"
     )
-    return Violation(Breach.WRONG_ANSWER, text, Taken(place, 0), advice=_INDEX)
+    return Violation(ViolationKind.WRONG_ANSWER, text, Taken(place, 0), advice=_INDEX)

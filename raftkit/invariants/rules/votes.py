@@ -4,7 +4,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.harm import Harm
 from raftkit.invariants.recording.history import VOTE, History, Reply
 from raftkit.invariants.recording.incarnation import END, Place, TraceMark, Write
@@ -12,6 +11,7 @@ from raftkit.invariants.recording.log import Log
 from raftkit.invariants.recording.variables import CANDIDATE, FOLLOWER, LEADER, OTHER_ROLE, Field
 from raftkit.invariants.rule import Certainty, RunSort, rule
 from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.trace import RpcReplied, RpcSent
 from raftkit.trace.calls import PaperCall
 from raftkit.trace.messages import number
@@ -74,7 +74,7 @@ def blind_votes(history: History) -> Iterator[Violation]:
             did = f"{place.who} voted for S{call.source} in term {call.term} {place.when}"
             text, step = f"{did}, but {_ends_text(own, theirs)}", Taken(place, GRANTED, Flaw.DECISION)
             advice = "vote only if the request shows that the candidate's log is at least as up to date"
-            yield Violation(Breach.VOTED_FOR_OUTDATED_LOG, text, step, advice=advice)
+            yield Violation(ViolationKind.VOTED_FOR_OUTDATED_LOG, text, step, advice=advice)
 
 
 def cannot_count(history: History, grant: TraceMark, call: PaperCall) -> bool:
@@ -155,19 +155,21 @@ def _wrongly_granted(history: History, reply: Reply, other_vote: CastVote | None
     if before.term is not None and before.term > call.term:
         if place.state.term == call.term:
             return None  # it has lowered its term for this request, and that is the violation
-        return Violation(Breach.OLD_TERM_ACCEPTED, f"{did}, but its own term was {before.term}", decision)
+        return Violation(
+            ViolationKind.OLD_TERM_ACCEPTED, f"{did}, but its own term was {before.term}", decision
+        )
     # A repeated request may get the same answer, although the voter has entries of that very candidate by now.
     is_repeat = before.term == call.term and before.vote in (None, call.source)
     if not is_repeat and True not in up_to_date_outcomes(history, reply):
         text = f"{did}, but {logs_text(history, reply)}"
-        return Violation(Breach.VOTED_FOR_OUTDATED_LOG, text, decision, rests_on=(Field.LOG,))
+        return Violation(ViolationKind.VOTED_FOR_OUTDATED_LOG, text, decision, rests_on=(Field.LOG,))
     # A first vote from before a restart is a matter for the rules on saving.
     if other_vote and other_vote.place.life is place.life and before.vote is not None:
         return _voted_twice(history, reply, other_vote)
     stays_in_older_term = before.term is not None and place.state.term == before.term < call.term
     if stays_in_older_term:
         text, step = f"{did}, and stayed in term {before.term}", Omitted(reply.request, (Field.TERM,))
-        return Violation(Breach.TERM_IGNORED, text, step, only=Harm.VOTES | Harm.SAVED_TERM)
+        return Violation(ViolationKind.TERM_IGNORED, text, step, only=Harm.VOTES | Harm.SAVED_TERM)
     return None
 
 
@@ -176,7 +178,7 @@ def _voted_twice(history: History, reply: Reply, first: CastVote) -> Violation:
     place, before = reply.place, reply.request.state
     text = f"{_granted_text(reply)}, although it had voted for S{first.candidate} in that term {first.place.when}"
     wrong = _forgotten(history, first, until=place.position, second_candidate=reply.call.source)
-    wrong = wrong or Violation(Breach.VOTED_TWICE, text, Taken(place, GRANTED, Flaw.DECISION))
+    wrong = wrong or Violation(ViolationKind.VOTED_TWICE, text, Taken(place, GRANTED, Flaw.DECISION))
     # A candidate that has given up will never count its own vote. So that vote cannot make a second leader.
     has_given_up = (
         first.candidate == place.server and before.role == FOLLOWER and not history.has_won(place, before)
@@ -200,10 +202,10 @@ def _forgotten(
     undoing = _undoing_write(history, vote, writes)
     if undoing and (second_candidate is None or history.layout.vote_of(undoing.new) != second_candidate):
         text = f"{vote.text}, and changed {name} {undoing.when}, in the same term"
-        return Violation(Breach.VOTE_CLEARED, text, Taken(undoing, flaw=Flaw.EXACT))
+        return Violation(ViolationKind.VOTE_CLEARED, text, Taken(undoing, flaw=Flaw.EXACT))
     if _is_never_noted(vote):
         text = f"{vote.text}, but did not set {name} to {history.layout.vote_text(vote.candidate)}"
-        return Violation(Breach.VOTE_NOT_NOTED, text, Omitted(start, (Field.VOTE,), "cand|^me$|id$"))
+        return Violation(ViolationKind.VOTE_NOT_NOTED, text, Omitted(start, (Field.VOTE,), "cand|^me$|id$"))
     return None
 
 

@@ -20,8 +20,8 @@ Every addition must keep these invariants:
 3. The evidence is about the suspected step: the same server, term or entries. Some other mistake in the run does not
    count. This is why ``CopyWitness.of_log`` also tests the save before the step.
 4. A witness only confirms. It returns a sentence for the report, and never makes a suspicion or changes the trace.
-5. ``is_suspicion`` alone says which steps need a witness. A new ``Breach`` about logs, saves or leaders must join
-   one of the sets below, or it is reported without evidence.
+5. ``is_suspicion`` alone says which steps need a witness. A new ``ViolationKind`` about logs, saves or leaders must
+   join one of the sets below, or it is reported without evidence.
 6. ``proof_of_violation`` fails a command whose runs have all passed. So it accepts only evidence that no safe Raft can
    give. Weaker evidence, such as a needless refusal, makes a suspicion an unconfirmed finding.
 
@@ -32,11 +32,11 @@ witness. So is an oracle, which reads only the trace, unless it misses a save: s
 
 from functools import cached_property
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.rules.requests import COMMIT, TERM
 from raftkit.invariants.rules.votes import term_meant
 from raftkit.invariants.violation import Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.invariants.witnesses.by_copy import CopyWitness
 from raftkit.invariants.witnesses.by_harm import second_leader
 from raftkit.invariants.witnesses.by_messages import MessageWitness, first_claims, too_few_votes, two_votes
@@ -44,33 +44,40 @@ from raftkit.invariants.witnesses.vote_guards import may_have_vote_guard
 from raftkit.model import paper_rules as paper
 from raftkit.trace.copies import Copies
 
-_OF_LEADERS = frozenset({Breach.STAYED_LEADER, Breach.ACTED_AS_LEADER, Breach.ELECTED_WITHOUT_MAJORITY})
+_OF_LEADERS = frozenset(
+    {ViolationKind.STAYED_LEADER, ViolationKind.ACTED_AS_LEADER, ViolationKind.ELECTED_WITHOUT_MAJORITY}
+)
 _OF_SAVES = frozenset(
-    {Breach.NOT_SAVED, Breach.NOT_RESTORED, Breach.SNAPSHOT_NOT_SAVED, Breach.SAVED_BEFORE_CUT}
+    {
+        ViolationKind.NOT_SAVED,
+        ViolationKind.NOT_RESTORED,
+        ViolationKind.SNAPSHOT_NOT_SAVED,
+        ViolationKind.SAVED_BEFORE_CUT,
+    }
 )
 _OF_LOGS = frozenset(
     {
-        Breach.WRONG_REQUEST,
-        Breach.ACCEPTED_ON_ANOTHER_LOG,
-        Breach.ENTRIES_NOT_STORED,
-        Breach.ENTRY_DELETED,
-        Breach.WRONG_ENTRY,
-        Breach.WRONG_COMPACTION,
-        Breach.WRONG_SNAPSHOT_TERM,
-        Breach.TAIL_KEPT,
+        ViolationKind.WRONG_REQUEST,
+        ViolationKind.ACCEPTED_ON_ANOTHER_LOG,
+        ViolationKind.ENTRIES_NOT_STORED,
+        ViolationKind.ENTRY_DELETED,
+        ViolationKind.WRONG_ENTRY,
+        ViolationKind.WRONG_COMPACTION,
+        ViolationKind.WRONG_SNAPSHOT_TERM,
+        ViolationKind.TAIL_KEPT,
     }
 )
 
 
 def is_suspicion(violation: Violation) -> bool:
     """Whether a step needs a witness."""
-    if violation.breach is Breach.WRONG_REQUEST:
+    if violation.kind is ViolationKind.WRONG_REQUEST:
         return violation.step.value not in (TERM, COMMIT)
-    if violation.breach is Breach.VOTE_CLEARED:
+    if violation.kind is ViolationKind.VOTE_CLEARED:
         return not violation.has_effect  # otherwise the messages show the second vote
-    if violation.breach in _OF_LEADERS:
+    if violation.kind in _OF_LEADERS:
         return violation.led_term is not None  # otherwise it is a commit that only a leader may make
-    return violation.breach in _OF_LOGS | _OF_SAVES and violation.delay_ns is None
+    return violation.kind in _OF_LOGS | _OF_SAVES and violation.delay_ns is None
 
 
 class Witnesses:
@@ -86,14 +93,14 @@ class Witnesses:
 
     def proof_of_violation(self, violation: Violation) -> str:
         """Return in one sentence what shows that any step has broken a rule of safety; empty if nothing does."""
-        if violation.breach.rule is paper.ONE_VOTE:
+        if violation.kind.rule is paper.ONE_VOTE:
             term = term_meant(violation.step.place)
             if term and (second_vote := two_votes(self._trace, violation.at.server, term)):
                 return second_vote
-        if violation.breach is Breach.VOTED_FOR_OUTDATED_LOG:
+        if violation.kind is ViolationKind.VOTED_FOR_OUTDATED_LOG:
             return self._messages.of_log(violation, only_unsafe=True)
         # A torn save takes back no promise. The suite ``saves`` shows whether a crash there does harm.
-        if not is_suspicion(violation) or violation.breach is Breach.SAVED_BEFORE_CUT:
+        if not is_suspicion(violation) or violation.kind is ViolationKind.SAVED_BEFORE_CUT:
             return ""
         return self.testimony(violation, only_unsafe=True)
 
@@ -101,11 +108,11 @@ class Witnesses:
         """Return in one sentence what supports a suspicion; empty if nothing does."""
         if violation.trial is not None:
             return self._copy.of_save(violation, violation.trial, only_unsafe=only_unsafe)
-        if violation.breach is Breach.VOTE_CLEARED:
+        if violation.kind is ViolationKind.VOTE_CLEARED:
             # The guard may be where no recording sees it, as in a closure.
             return "" if only_unsafe else self._of_unsaved_clearing
         of_leader = self._of_leader(violation)
-        if of_leader or violation.breach in _OF_LEADERS:
+        if of_leader or violation.kind in _OF_LEADERS:
             return of_leader
         return self._messages.of_log(violation, only_unsafe=only_unsafe) or self._copy.of_log(violation)
 

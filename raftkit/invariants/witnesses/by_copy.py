@@ -3,8 +3,8 @@
 from collections import Counter
 from functools import cached_property
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.violation import SaveTrial, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import seconds
 from raftkit.model.promise import Promise, PromiseKind
 from raftkit.trace import Event, Persisted, RpcReplied, ServerCrashed, ServerCreated
@@ -25,7 +25,7 @@ class CopyWitness:
         self._copies = copies
         self._empty_index = empty_index
         self._said: dict[tuple[Promise, int], Testimony] = {}
-        self._started = Counter[Breach]()
+        self._started = Counter[ViolationKind]()
         self._cleared: set[object] = set()
 
     @cached_property
@@ -36,14 +36,14 @@ class CopyWitness:
         names = self._trace.reader.elections.names
         return CopyTrial(self._copies, first_ballot, self._trace.quorum.members, names, self._empty_index)
 
-    def _ask(self, breach: Breach, promise: Promise, line: int) -> Testimony:
+    def _ask(self, kind: ViolationKind, promise: Promise, line: int) -> Testimony:
         if (
             self._trial is not None
             and self._trace.all(Persisted)
             and (promise, line) not in self._said
-            and self._started[breach] < MOST_COPIES
+            and self._started[kind] < MOST_COPIES
         ):
-            self._started[breach] += 1
+            self._started[kind] += 1
             self._said[promise, line] = self._trial.testimony(promise, line)
         return self._said.get((promise, line), SILENCE)
 
@@ -52,7 +52,7 @@ class CopyWitness:
         promise = trial.promise
         if self.has_cleared(violation, trial):
             return ""
-        testimony = self._ask(violation.breach, promise, trial.line)
+        testimony = self._ask(violation.kind, promise, trial.line)
         if testimony.is_kept:
             self._cleared.add(_code_of(violation, promise))
         elif testimony.is_kept is None and promise.is_plainly_unsaved:
@@ -81,11 +81,11 @@ class CopyWitness:
         promise = self._owed_entry(server, later_line)
         if promise is None:
             return ""
-        text = self._ask(violation.breach, promise, later_line).text
+        text = self._ask(violation.kind, promise, later_line).text
         earlier_line = violation.at.line
         earlier_promise = self._owed_entry(server, earlier_line)
         if not text or (
-            earlier_promise and not self._ask(violation.breach, earlier_promise, earlier_line).is_kept
+            earlier_promise and not self._ask(violation.kind, earlier_promise, earlier_line).is_kept
         ):
             return ""
         at_ns = self._trace.events[later_line - 1].at_ns

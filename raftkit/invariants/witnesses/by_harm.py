@@ -30,7 +30,7 @@ def harm_done(failure: Failure, violation: Violation, history: History) -> str:
     if violation.entries and failure.index is not None and history.layout.counts_commands:
         is_that_entry = failure.index in violation.entries
         return f"a check found an error at the same entry, index {failure.index}" if is_that_entry else ""
-    is_about_a_term = violation.led_term is not None or violation.breach.rule in _OF_A_TERM
+    is_about_a_term = violation.led_term is not None or violation.kind.rule in _OF_A_TERM
     if is_about_a_term and failure.term == (violation.led_term or violation.step.place.state.term):
         return f"a check found an error in the same term, {failure.term}" if failure.term else ""
     return ""

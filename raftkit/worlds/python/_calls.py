@@ -85,7 +85,7 @@ async def _await(server: Server, name: str, method: Callable[[], Any], then: Cal
 
 
 def call_raft(server: Server, method: str, *args: Any) -> Any:
-    """Call a Raft for a thread of its key/value service. After a breach of the contract this never returns."""
+    """Call a Raft for a thread of its key/value service. After a violation of the contract this never returns."""
     if method != "snapshot" or _has_snapshot(server):
         value = call_and_wait(server, f"{method}()", lambda: server.method(method)(*args))
         with suppress(WrongShape):

@@ -1,4 +1,4 @@
-"""Tells the harness what a server has done wrong: an exception, a breach of the contract, a loop or a data race."""
+"""Tells the harness what a server has done wrong: an exception, a violation of the contract, a loop or a data race."""
 
 import re
 from typing import TYPE_CHECKING
@@ -94,7 +94,7 @@ def report_out_of_shape(
     variant: str = "",
     lacks_snapshots: bool = False,
 ) -> None:
-    """Report a breach of the contract."""
+    """Report a violation of the contract."""
     server.world.emit(
         ServerRaised(
             server.number,

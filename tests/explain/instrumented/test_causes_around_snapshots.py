@@ -5,9 +5,9 @@ from pathlib import Path
 import pytest
 from watching import edited, watch
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.rules.logs import wrong_entries
 from raftkit.invariants.rules.snapshots import wrong_compactions
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import CodeBasis, remedies
 
 pytestmark = pytest.mark.slow
@@ -54,7 +54,7 @@ def test_a_cut_for_a_snapshot_in_another_thread_gets_the_advice_for_snapshots(tm
     drops_tail = ("if index <= self.log.last_index and self.log.term_at(index) == term:", "if False:")
     sends_again = ("self.next_index[peer] = last + 1", "pass")
     run = watch(edited(tmp_path, (install, in_thread), drops_tail, sends_again), "TestTwoSnapshots", tmp_path)
-    cut = next(each for each in wrong_entries(run.history()) if each.breach is Breach.ENTRY_DELETED)
+    cut = next(each for each in wrong_entries(run.history()) if each.kind is ViolationKind.ENTRY_DELETED)
     assert cut.step.place.message_at_hand() is None
     assert "keep the later entries" in cut.advice
 

@@ -9,7 +9,7 @@ from random import Random
 
 import pytest
 from renaming import rename_go, renamed_python
-from test_breaches import BUGS, OTHER_FORMS
+from test_violation_kinds import BUGS, OTHER_FORMS
 from watching import edited, go_lab, watch
 
 from raftkit.model import Failure

@@ -15,11 +15,11 @@ from raftkit.explain.cause import Cause
 from raftkit.explain.failure import explain
 from raftkit.explain.instrumented.conclusion import causes_in_recording
 from raftkit.explain.instrumented.rule_order import RULES
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.asides import without_asides
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.records import Recording
 from raftkit.invariants.violation import STALL_NS
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import Failure, Limits, Result, RunMode
 from raftkit.report.failure.short_failure import short_report
 from raftkit.report.reported_result import ReportedResult
@@ -164,12 +164,12 @@ def accusations(history: History) -> list[str]:
     """Return what could be blamed for some failure: forbidden steps, and delays that add up to a standstill."""
     texts = []
     for rule in RULES:
-        findings, delays = [each for each in rule(history) if not _needs_copy(each)], Counter[Breach]()
+        findings, delays = [each for each in rule(history) if not _needs_copy(each)], Counter[ViolationKind]()
         for each in findings:
-            delays[each.breach] += each.delay_ns or 0
+            delays[each.kind] += each.delay_ns or 0
         texts += [
-            f"{each.breach.name}: {each.text}"
+            f"{each.kind.name}: {each.text}"
             for each in findings
-            if each.delay_ns is None or delays[each.breach] >= STALL_NS
+            if each.delay_ns is None or delays[each.kind] >= STALL_NS
         ]
     return texts

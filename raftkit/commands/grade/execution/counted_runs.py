@@ -70,7 +70,7 @@ def counted_runs(
 
 
 def _break_one_rule(lines: list[JournalEntry]) -> bool:
-    """Whether all of these runs, if there are any, fail by the same breach of safety."""
+    """Whether all of these runs, if there are any, fail by the same violation of safety."""
     kinds = {line.broke.kind if line.broke and not line.unjudged else "" for line in lines}
     return len(kinds) <= 1 and all(has_trait(kind, Trait.SAFETY) for kind in kinds)
 

@@ -18,7 +18,6 @@ from raftkit.explain.instrumented.chain._values import (
     only,
 )
 from raftkit.explain.last_wait import LastWait
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.harm import Harm
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import END, Life, Place, TraceMark, Write
@@ -26,6 +25,7 @@ from raftkit.invariants.recording.log import Log
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rules.requests import COMMIT
 from raftkit.invariants.violation import Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import paper_rules as paper
 from raftkit.trace import RpcDelivered, RpcReplied
 from raftkit.trace.calls import PaperCall
@@ -36,7 +36,7 @@ _Spoils = Callable[[History, Violation], Iterator[Damage]]
 
 def damage_of(history: History, violation: Violation) -> list[Damage]:
     """Return what is wrong because of a step."""
-    spoils = _BY_BREACH.get(violation.breach) or _BY_RULE.get(violation.breach.rule)
+    spoils = _BY_KIND.get(violation.kind) or _BY_RULE.get(violation.kind.rule)
     return [*spoils(history, violation)] if spoils and violation.has_effect else []
 
 
@@ -109,7 +109,7 @@ def _exchange(history: History, violation: Violation) -> Iterator[Damage]:
     """A wrong request, or a wrong yes to one, spoils the election or the entries that it is about."""
     if (call := any_call_at(history, violation.step.place)) is None or call.term is None:
         return
-    if violation.breach is Breach.WRONG_REQUEST and violation.step.value == COMMIT:
+    if violation.kind is ViolationKind.WRONG_REQUEST and violation.step.value == COMMIT:
         # The entries of this request are right, so it excuses no change of a log.
         unproved = range((violation.step.place.state.commit or 0) + 1, (call.leader_commit or 0) + 1)
         yield Damage(Value(Part.COMMIT, call.target, unproved))
@@ -252,7 +252,7 @@ def _commit(history: History, violation: Violation) -> Iterator[Damage]:
 def _disk(history: History, violation: Violation) -> Iterator[Damage]:
     """What is not saved, or not read back, does further harm only by a restart."""
     place = violation.step.place
-    if violation.breach is not Breach.NOT_SAVED:
+    if violation.kind is not ViolationKind.NOT_SAVED:
         yield from (Damage(Value(part, place.server)) for part in (Part.DISK, Part.SAVED_LOG))
     else:
         yield Damage(Value(Part.DISK, place.server, only(place.state.term)))
@@ -279,7 +279,7 @@ def _lost_at_restart(
     if violation.lost in (Field.TERM, Field.VOTE):
         first, last = sorted((new.term or 0, old.term or 0))
         yield from _terms_again(history, server, range(first, last + 1))
-        if violation.breach is Breach.NOT_RESTORED:
+        if violation.kind is ViolationKind.NOT_RESTORED:
             return
     if old.log is None or new.log is None:
         yield Damage(Value(Part.LOG, server))
@@ -332,14 +332,14 @@ _BY_RULE: dict[paper.PaperRule, _Spoils] = {
     paper.LOCKS: _until_restart(Part.LOCK),
     paper.CONTRACT: _answer,
 }
-_BY_BREACH: dict[Breach, _Spoils] = {
-    Breach.OLD_TERM_ACCEPTED: _exchange,
-    Breach.SNAPSHOT_NOT_SAVED: _saved_snapshot,
-    Breach.SAVED_BEFORE_CUT: _saved_snapshot,
-    Breach.STAYED_LEADER: _leadership,
-    Breach.WRONG_MATCH: _match,
-    Breach.MATCH_KEPT: _match,
-    Breach.SNAPSHOT_WENT_BACK: _until_restart(Part.APPLIED),
-    Breach.WRONG_SNAPSHOT_INDEX: _until_restart(Part.APPLIED),
+_BY_KIND: dict[ViolationKind, _Spoils] = {
+    ViolationKind.OLD_TERM_ACCEPTED: _exchange,
+    ViolationKind.SNAPSHOT_NOT_SAVED: _saved_snapshot,
+    ViolationKind.SAVED_BEFORE_CUT: _saved_snapshot,
+    ViolationKind.STAYED_LEADER: _leadership,
+    ViolationKind.WRONG_MATCH: _match,
+    ViolationKind.MATCH_KEPT: _match,
+    ViolationKind.SNAPSHOT_WENT_BACK: _until_restart(Part.APPLIED),
+    ViolationKind.WRONG_SNAPSHOT_INDEX: _until_restart(Part.APPLIED),
 }
-"""These spoil something else than the other breaches of their rule."""
+"""These spoil something else than the other kinds of their rule."""

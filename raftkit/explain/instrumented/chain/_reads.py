@@ -14,12 +14,12 @@ from raftkit.explain.instrumented.chain._values import (
     message,
     only,
 )
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.harm import Harm
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import END, Place, TraceMark, Write
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.violation import Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
@@ -155,11 +155,11 @@ def read_by_step(history: History, violation: Violation) -> list[StateUse]:
 
 def _inputs(history: History, violation: Violation) -> Iterator[Value]:
     """Follow the flow of data in Figures 2 and 13."""
-    place, rule = violation.step.place, violation.breach.rule
+    place, rule = violation.step.place, violation.kind.rule
     server, call = place.server, call_at(place)
-    is_save = rule is paper.PERSISTENCE or violation.breach in (
-        Breach.SNAPSHOT_NOT_SAVED,
-        Breach.SAVED_BEFORE_CUT,
+    is_save = rule is paper.PERSISTENCE or violation.kind in (
+        ViolationKind.SNAPSHOT_NOT_SAVED,
+        ViolationKind.SAVED_BEFORE_CUT,
     )
     if is_save or rule in (paper.LOCKS, paper.GROWING_TERM):
         return  # nothing that a server has got excuses these
@@ -175,7 +175,7 @@ def _inputs(history: History, violation: Violation) -> Iterator[Value]:
     if rule in (paper.ORDER, paper.SNAPSHOT):
         yield Value(Part.APPLIED, server)
         only_counts = isinstance(place, Write) and place.variable is Field.APPLIED
-        if not (only_counts or violation.breach is Breach.SNAPSHOT_WENT_BACK):
+        if not (only_counts or violation.kind is ViolationKind.SNAPSHOT_WENT_BACK):
             yield Value(Part.LOG, server, indexes)
         yield from _snapshots_behind(history, server, place.position)
         if log := place.state.log:  # an early commit is applied like any other, if the log has its entry
@@ -188,11 +188,11 @@ def _inputs(history: History, violation: Violation) -> Iterator[Value]:
             yield Value(Part.MATCH, server, indexes)
         yield Value(Part.LOG, None, indexes)
     elif rule is paper.FOLLOWER_COMMIT or (
-        violation.breach is Breach.ENTRY_DELETED and violation.may_be_safe
+        violation.kind is ViolationKind.ENTRY_DELETED and violation.may_be_safe
     ):
         # The follower has believed its leader.
         yield from (Value(Part.COMMIT, None, indexes), Value(Part.LOG, None, indexes))
-    elif violation.breach is not Breach.ENTRY_DELETED:
+    elif violation.kind is not ViolationKind.ENTRY_DELETED:
         yield Value(Part.LOG, server, indexes)
 
 

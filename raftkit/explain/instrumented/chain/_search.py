@@ -15,12 +15,12 @@ from raftkit.explain.instrumented.chain._reads import (
 from raftkit.explain.instrumented.chain._values import Damage, StateUse, any_call_at, call_at
 from raftkit.explain.instrumented.chain._waits import Standstill
 from raftkit.explain.instrumented.lines import Origin
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.harm import Harm
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Place, TraceMark, Write
 from raftkit.invariants.recording.program import mentions
 from raftkit.invariants.violation import Flaw, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import Failure
 from raftkit.model.failure_kinds import Trait, has_trait
 
@@ -195,18 +195,22 @@ def _is_before(source: Violation, effect: Violation) -> bool:
 
 def _can_mislead(source: Violation, effect: Violation) -> bool:
     """A wrong ``last_log_term`` does not excuse a second vote: no rule on terms or on one vote reads that field."""
-    if source.breach is not Breach.WRONG_REQUEST or source.harm & Harm.VOTES:
+    if source.kind is not ViolationKind.WRONG_REQUEST or source.harm & Harm.VOTES:
         return True
-    return not effect.breach.harm & Harm.VOTES
+    return not effect.kind.harm & Harm.VOTES
 
 
 def _reads_wrong_part(crash: Origin, violation: Violation) -> bool:
     """If only one field of an entry or of a request is wrong, such as its term, the crash has to depend on that."""
     step = violation.step
-    if violation.breach not in (Breach.WRONG_REQUEST, Breach.WRONG_ENTRY, Breach.WRONG_SNAPSHOT_TERM):
+    if violation.kind not in (
+        ViolationKind.WRONG_REQUEST,
+        ViolationKind.WRONG_ENTRY,
+        ViolationKind.WRONG_SNAPSHOT_TERM,
+    ):
         return True
     return not step.value or mentions(str(step.value), crash.inputs)
 
 
 def _is_request_at_hand(violation: Violation, handler: Place) -> bool:
-    return violation.breach is Breach.WRONG_REQUEST and call_at(violation.step.place) is call_at(handler)
+    return violation.kind is ViolationKind.WRONG_REQUEST and call_at(violation.step.place) is call_at(handler)

@@ -8,10 +8,10 @@ from raftkit.explain.instrumented.chain._reads import OF_ENTRIES
 from raftkit.explain.instrumented.chain._values import Part, StateUse, Value, call_at, only
 from raftkit.explain.instrumented.facts import connected_lives
 from raftkit.explain.last_wait import LastWait, is_timeout
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import END
 from raftkit.invariants.violation import STALL_NS, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import SECOND, Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
@@ -22,7 +22,12 @@ LATELY_NS = 5 * SECOND
 STEADY_NS = 2 * SECOND
 """The lab's tester waits so long for one command. If one leader has had all that time, no election was missing."""
 _OF_ELECTIONS = (paper.ELECTION, paper.TERMS, paper.NEW_VOTE, paper.UP_TO_DATE)
-_OF_REPAIRS = (Breach.REFUSALS_REPEAT, Breach.USELESS_HINT, Breach.NEXT_NOT_RAISED, Breach.SNAPSHOT_IGNORED)
+_OF_REPAIRS = (
+    ViolationKind.REFUSALS_REPEAT,
+    ViolationKind.USELESS_HINT,
+    ViolationKind.NEXT_NOT_RAISED,
+    ViolationKind.SNAPSHOT_IGNORED,
+)
 
 
 def lately_ns(events: Sequence[Event]) -> int:
@@ -44,7 +49,7 @@ class Standstill:
     def delays(self, steps: list[Violation]) -> Iterator[Violation]:
         """Yield those steps of one rule that hold up what is awaited, for most of the time."""
         if self._failure.kind == "TermsDiffer":  # one ignored term is enough, if the server still lacks it
-            ignored = (each for each in steps if each.breach is Breach.TERM_IGNORED)
+            ignored = (each for each in steps if each.kind is ViolationKind.TERM_IGNORED)
             yield from (each for each in ignored if each.at.state.term == each.at.life.state_at(END).term)
             return
         stalls = self.stalls(steps)
@@ -53,31 +58,31 @@ class Standstill:
         elif is_timeout(self._failure):
             spans = defaultdict(list)
             for each in stalls:
-                spans[each.breach].append(each.delayed_span)
+                spans[each.kind].append(each.delayed_span)
             # The rules report only those locks that are still held, however late they were taken.
             long = {kind for kind in spans if kind.rule is paper.LOCKS or self._wait.is_covered(spans[kind])}
             # The trace also counts pauses that are too short for a rule.
             told = self._failure.explanation
-            long |= {each.breach for each in stalls if told and each.name == told.cause}
+            long |= {each.kind for each in stalls if told and each.name == told.cause}
             yield from (
-                each for each in stalls if each.breach in long and each.delayed_span[1] > self._wait.began_ns
+                each for each in stalls if each.kind in long and each.delayed_span[1] > self._wait.began_ns
             )
 
     def stalls(self, steps: list[Violation]) -> list[Violation]:
         """Return the recent delays of one rule that add up to more than a sound design has, the earliest first."""
         recent = [each for each in steps if each.delay_ns and each.delayed_span[1] >= self._since_ns]
-        total = Counter[Breach]()
+        total = Counter[ViolationKind]()
         for each in recent:
-            total[each.breach] += each.delay_ns or 0
+            total[each.kind] += each.delay_ns or 0
         recent.sort(key=lambda each: each.at.position)
-        return [each for each in recent if total[each.breach] >= STALL_NS and self._holds_up(each)]
+        return [each for each in recent if total[each.kind] >= STALL_NS and self._holds_up(each)]
 
     def _holds_up(self, delay: Violation) -> bool:
-        if delay.breach.rule in (paper.LOCKS, paper.CONTRACT) or delay.breach is Breach.SILENT_LEADER:
+        if delay.kind.rule in (paper.LOCKS, paper.CONTRACT) or delay.kind is ViolationKind.SILENT_LEADER:
             return True
-        if delay.breach.rule in _OF_ELECTIONS:
+        if delay.kind.rule in _OF_ELECTIONS:
             return self._awaits_leader
-        if not self._minds_waste and delay.breach in _OF_REPAIRS and (call := call_at(delay.step.place)):
+        if not self._minds_waste and delay.kind in _OF_REPAIRS and (call := call_at(delay.step.place)):
             return self._awaits_entries and not self._has_caught_up(call.target, call.source)
         return self._awaits_entries
 

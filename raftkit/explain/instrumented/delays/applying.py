@@ -3,13 +3,13 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import END, Write
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import RunSort, rule
 from raftkit.invariants.rules.applying import given_to_service
 from raftkit.invariants.violation import STALL_NS, Flaw, Omitted, Taken, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.trace import Applied
 
 
@@ -42,7 +42,7 @@ def _not_applied(history: History, commit: Write, index: int, reached: int) -> V
         step = replace(step, place=counted)
     else:
         step = replace(step, within_ns=STALL_NS, idle=(commit.at_ns, life.end_ns))
-    return Violation(Breach.NOT_APPLIED, text, step, life.end_ns - commit.at_ns)
+    return Violation(ViolationKind.NOT_APPLIED, text, step, life.end_ns - commit.at_ns)
 
 
 def _is_beyond_commit(counted: Write) -> bool:
@@ -61,4 +61,6 @@ def _counted_too_far(history: History, effect: str, counted: Write) -> Violation
     )
     advice = "set last_applied to the index of the last entry that was applied"
     delay_ns = counted.life.end_ns - counted.at_ns
-    return Violation(Breach.NOT_APPLIED, text, Taken(counted, flaw=Flaw.VALUE), delay_ns, advice=advice)
+    return Violation(
+        ViolationKind.NOT_APPLIED, text, Taken(counted, flaw=Flaw.VALUE), delay_ns, advice=advice
+    )

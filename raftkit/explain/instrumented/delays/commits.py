@@ -3,12 +3,12 @@
 from collections import defaultdict
 from collections.abc import Iterator
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import APPEND, SNAPSHOT, History
 from raftkit.invariants.recording.incarnation import Life, Place, TraceMark
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import rule
 from raftkit.invariants.violation import STALL_NS, Omitted, Violation, overdue_ns, servers_text
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.trace.calls import PaperCall
 
 
@@ -58,7 +58,7 @@ def _match_not_raised(
         if _match_overdue_ns(got, peer, index) and _uses_match(history):
             slot = history.slot_name(Field.MATCH, peer)
             text = f"S{peer} acknowledged index {index} {got.when}, but {got.who} did not raise {slot} to it"
-            return Violation(Breach.MATCH_NOT_RAISED, text, Omitted(got, (Field.MATCH,)), delay_ns)
+            return Violation(ViolationKind.MATCH_NOT_RAISED, text, Omitted(got, (Field.MATCH,)), delay_ns)
     return None
 
 
@@ -81,7 +81,7 @@ def _majority_ignored(
     )
     idle = got.at_ns, got.at_ns + delay_ns
     step = Omitted(got, (Field.COMMIT,), within_ns=STALL_NS, idle=idle, count=len(followers) + 1)
-    return Violation(Breach.MAJORITY_IGNORED, text, step, delay_ns)
+    return Violation(ViolationKind.MAJORITY_IGNORED, text, step, delay_ns)
 
 
 @rule(Field.TERM)
@@ -101,4 +101,6 @@ def commit_ignored(history: History) -> Iterator[Violation]:
                 f"{place.who} accepted {place.request_text} {place.when}, which says that index {index} is committed, "
                 f"but did not raise {history.name(Field.COMMIT)} to it"
             )
-            yield Violation(Breach.COMMIT_IGNORED, text, Omitted(reply.request, (Field.COMMIT,)), delay_ns)
+            yield Violation(
+                ViolationKind.COMMIT_IGNORED, text, Omitted(reply.request, (Field.COMMIT,)), delay_ns
+            )

@@ -5,12 +5,12 @@ from itertools import takewhile
 from statistics import median_low
 from typing import NamedTuple
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import END, Life, Write
 from raftkit.invariants.recording.variables import LEADER, Field
 from raftkit.invariants.rule import rule
 from raftkit.invariants.violation import Flaw, Taken, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import SECOND, seconds
 
 MANY = 12
@@ -106,7 +106,7 @@ def _too_slow(history: History, goal: _Goal, steps: list[Write]) -> Violation:
         f"{goal.before_and_after(last)[1]} since t={seconds(first.at_ns)}. It has to reach {goal.wanted}"
     )
     advice = _ADVICE[goal.variable, direction]
-    return Violation(Breach.TOO_SLOW, text, Taken(last, flaw=Flaw.EXACT), took_ns, advice=advice)
+    return Violation(ViolationKind.TOO_SLOW, text, Taken(last, flaw=Flaw.EXACT), took_ns, advice=advice)
 
 
 def _agreed(history: History, leader: Life, peer: int) -> int:

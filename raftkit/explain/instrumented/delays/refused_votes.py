@@ -2,13 +2,13 @@
 
 from collections.abc import Iterator
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import History, Reply
 from raftkit.invariants.recording.incarnation import TraceMark
 from raftkit.invariants.recording.variables import FOLLOWER, LEADER, NOBODY, Field
 from raftkit.invariants.rule import rule
 from raftkit.invariants.rules.votes import GRANTED, logs_text, up_to_date_outcomes, vote_replies
 from raftkit.invariants.violation import ONCE_NS, Flaw, Omitted, Taken, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import SECOND
 from raftkit.trace import RpcDelivered
 from raftkit.trace.messages import names_a_vote
@@ -37,12 +37,12 @@ def _wrongly_refused(history: History, reply: Reply) -> Violation | None:
     did = f"{place.who} refused to vote for S{call.source} in term {call.term} {place.when}"
     if state.term < call.term:
         text = f"{did}, and stayed in term {state.term}"
-        return Violation(Breach.TERM_IGNORED, text, Omitted(reply.request, (Field.TERM,)), ONCE_NS)
+        return Violation(ViolationKind.TERM_IGNORED, text, Omitted(reply.request, (Field.TERM,)), ONCE_NS)
     if state.vote in (NOBODY, call.source):
         text = (
             f"{did}, although it had not voted for another server in that term; {logs_text(history, reply)}"
         )
-        return Violation(Breach.VOTE_REFUSED, text, Taken(place, GRANTED, Flaw.REFUSAL), ONCE_NS)
+        return Violation(ViolationKind.VOTE_REFUSED, text, Taken(place, GRANTED, Flaw.REFUSAL), ONCE_NS)
     term_write, vote_write = (
         life.last_write(Field.TERM, place.position),
         life.last_write(Field.VOTE, place.position),
@@ -52,7 +52,9 @@ def _wrongly_refused(history: History, reply: Reply) -> Violation | None:
     if term_write and is_vote_of_earlier_term and state.role == FOLLOWER:
         value = history.layout.vote_text(state.vote)
         text = f"{did}: {history.name(Field.VOTE)} is still {value} from an earlier term"
-        return Violation(Breach.VOTE_NOT_CLEARED, text, Omitted(term_write, (Field.VOTE,), _CLEARS), ONCE_NS)
+        return Violation(
+            ViolationKind.VOTE_NOT_CLEARED, text, Omitted(term_write, (Field.VOTE,), _CLEARS), ONCE_NS
+        )
     return None
 
 

@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from raftkit.explain.instrumented.delays.commits import acknowledgements
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import APPEND, SNAPSHOT, History
 from raftkit.invariants.recording.incarnation import Life, TraceMark
 from raftkit.invariants.recording.log import Log
@@ -13,6 +12,7 @@ from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import rule
 from raftkit.invariants.rules.requests import PREV_INDEX
 from raftkit.invariants.violation import STALL_NS, Omitted, Taken, Violation, overdue_ns
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import seconds
 from raftkit.trace import RpcAnswered
 from raftkit.trace.calls import PaperCall
@@ -97,13 +97,19 @@ def _blame_for_refusals(history: History, streak: list[_Refusal]) -> Violation:
     if reply and log and (hint := _useless_hint(call, log)):
         field, index = hint
         text += f". Its refusal asks for index {index}, which is no closer to the point where the logs match"
-        return Violation(Breach.USELESS_HINT, text, Taken(reply, f"^{normalize_name(field)}$"), delay_ns)
+        return Violation(
+            ViolationKind.USELESS_HINT, text, Taken(reply, f"^{normalize_name(field)}$"), delay_ns
+        )
     if (other := _last_other_reply(history, got, call.target)) is not None:
         # A leader that repairs a log by a snapshot may well let its heartbeats be refused meanwhile.
         text += f". S{call.target} has also answered requests of another kind, the last one {other.when}"
-        return Violation(Breach.REFUSALS_REPEAT, text, Omitted(other, (Field.NEXT,)), delay_ns, advice="")
+        return Violation(
+            ViolationKind.REFUSALS_REPEAT, text, Omitted(other, (Field.NEXT,)), delay_ns, advice=""
+        )
     advice = "" if log and lowest < log.base else None  # to go back further into a snapshot does not help
-    return Violation(Breach.REFUSALS_REPEAT, text, _step_after_refusal(got, call), delay_ns, advice=advice)
+    return Violation(
+        ViolationKind.REFUSALS_REPEAT, text, _step_after_refusal(got, call), delay_ns, advice=advice
+    )
 
 
 def _last_other_reply(history: History, refusal: TraceMark, peer: int) -> TraceMark | None:
@@ -167,7 +173,7 @@ def next_not_raised(history: History) -> Iterator[Violation]:
             reported.add(key)
             slot = history.slot_name(Field.NEXT, call.target)
             text = f"S{call.target} acknowledged index {index} {got.when}, but {got.who} did not move {slot} beyond it"
-            yield Violation(Breach.NEXT_NOT_RAISED, text, Omitted(got, (Field.NEXT,)), delay_ns)
+            yield Violation(ViolationKind.NEXT_NOT_RAISED, text, Omitted(got, (Field.NEXT,)), delay_ns)
 
 
 def _next_overdue_ns(got: TraceMark, peer: int, index: int) -> int:

@@ -2,12 +2,12 @@
 
 from collections.abc import Iterator
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import APPEND, SNAPSHOT, VOTE, History
 from raftkit.invariants.recording.incarnation import Life, Place
 from raftkit.invariants.recording.variables import CANDIDATE, LEADER, Field
 from raftkit.invariants.rule import rule
 from raftkit.invariants.violation import ONCE_NS, Omitted, Violation, overdue_ns, servers_text
+from raftkit.invariants.violation_kinds import ViolationKind
 
 
 @rule(Field.TERM)
@@ -34,7 +34,7 @@ def win_ignored(history: History) -> Iterator[Violation]:
             if silent := {each.target for each in asked if each.is_vote_request and each.answer is None}:
                 text += f". It got no reply from {servers_text(silent)}"
             step = Omitted(got, (Field.ROLE,), "lead", within_ns=delay_ns)
-            yield Violation(Breach.WIN_IGNORED, text, step, delay_ns)
+            yield Violation(ViolationKind.WIN_IGNORED, text, step, delay_ns)
 
 
 def _own_vote_ignored(history: History) -> Iterator[Violation]:
@@ -50,7 +50,7 @@ def _own_vote_ignored(history: History) -> Iterator[Violation]:
                     "the leader. As the only server, it has a majority with its own vote"
                 )
                 step = Omitted(began, (Field.ROLE,), "lead", within_ns=delay_ns)
-                yield Violation(Breach.WIN_IGNORED, text, step, delay_ns)
+                yield Violation(ViolationKind.WIN_IGNORED, text, step, delay_ns)
 
 
 @rule(Field.TERM)
@@ -63,7 +63,7 @@ def terms_in_replies(history: History) -> Iterator[Violation]:
                 f"{got.who} got a reply with term {call.reply_term} from S{call.target} {got.when}, but stayed the "
                 f"leader of term {call.term}"
             )
-            yield Violation(Breach.TERM_IGNORED, text, Omitted(got, (Field.TERM,)), ONCE_NS)
+            yield Violation(ViolationKind.TERM_IGNORED, text, Omitted(got, (Field.TERM,)), ONCE_NS)
 
 
 def _leads_until_ns(place: Place) -> int:

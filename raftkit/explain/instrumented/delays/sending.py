@@ -3,13 +3,13 @@
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import APPEND, SNAPSHOT, History
 from raftkit.invariants.recording.incarnation import Life, TraceMark
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import rule
 from raftkit.invariants.rules.requests import COMMIT, ENTRIES
 from raftkit.invariants.violation import Flaw, Taken, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import LATE_INDEX_NS, seconds
 from raftkit.trace.calls import PaperCall
 
@@ -73,4 +73,4 @@ def _not_sent(request: _Shortfall, term: int, peer: int, what: str, delay_ns: in
     )
     is_append = place.sent and place.sent.is_append  # a snapshot has no such field
     step = Taken(place, what) if is_append else Taken(place, flaw=Flaw.UNKNOWN)
-    return Violation(Breach.NOT_SENT, text, step, delay_ns)
+    return Violation(ViolationKind.NOT_SENT, text, step, delay_ns)

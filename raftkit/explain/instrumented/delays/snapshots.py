@@ -2,12 +2,12 @@
 
 from collections.abc import Iterator
 
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import SNAPSHOT, History
 from raftkit.invariants.recording.incarnation import Life, TraceMark
 from raftkit.invariants.recording.variables import OF_THE_LOG, Field
 from raftkit.invariants.rule import rule
 from raftkit.invariants.violation import STALL_NS, Omitted, Violation, overdue_ns
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.trace.calls import PaperCall
 
 
@@ -26,7 +26,7 @@ def snapshot_ignored(history: History) -> Iterator[Violation]:
                 f"index {call.named_index} with term {call.named_term}, and its own log {log.text_at(call.named_index)}"
             )
             step = Omitted(reply.request, OF_THE_LOG, within_ns=STALL_NS)
-            yield Violation(Breach.SNAPSHOT_IGNORED, text, step, delay_ns)
+            yield Violation(ViolationKind.SNAPSHOT_IGNORED, text, step, delay_ns)
 
 
 def _install_overdue_ns(place: TraceMark, call: PaperCall) -> int:

@@ -7,13 +7,13 @@ from itertools import takewhile
 import msgspec
 
 from raftkit.course.syntax_tree import Form
-from raftkit.invariants.breaches import Breach
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Place
 from raftkit.invariants.recording.program import mentions
 from raftkit.invariants.recording.records import NO_SITE, Caught, HeldLock, Site
 from raftkit.invariants.rule import rule
 from raftkit.invariants.violation import ONCE_NS, STALL_NS, Flaw, Taken, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import seconds
 from raftkit.support.text import pluralize
 
@@ -71,7 +71,7 @@ def _not_released(history: History, lock: HeldLock, taken: Place) -> Violation:
     function = history.program.sites[left.stack[0]].function  # not a helper that only takes the lock
     text = f"{taken.who} took {lock.name} {taken.when}, and {function} ended without releasing it{_waiters_text(lock)}"
     step = Taken(left, flaw=Flaw.EXACT, also=lock.taken[:1])
-    return Violation(Breach.LOCK_NOT_RELEASED, text, step, _delay_ns(history, taken))
+    return Violation(ViolationKind.LOCK_NOT_RELEASED, text, step, _delay_ns(history, taken))
 
 
 def _spins_at(site: Site) -> bool:
@@ -109,7 +109,7 @@ def _held_while_waiting(history: History, lock: HeldLock, taken: Place) -> Viola
     else:
         text += f", and has held it for {held} while it waits in {waiting.function}"
     return Violation(
-        Breach.LOCK_HELD, text + _waiters_text(lock), step, _delay_ns(history, taken), advice=advice
+        ViolationKind.LOCK_HELD, text + _waiters_text(lock), step, _delay_ns(history, taken), advice=advice
     )
 
 
@@ -128,4 +128,4 @@ def swallowed_errors(history: History) -> Iterator[Violation]:
                 f"{pluralize(len(same), 'time')} in this run: {error.text}"
             )
             step = Taken(replace(place, stack=error.stack), flaw=Flaw.CRASH)
-            yield Violation(Breach.SWALLOWED_ERROR, text, step, ONCE_NS)
+            yield Violation(ViolationKind.SWALLOWED_ERROR, text, step, ONCE_NS)

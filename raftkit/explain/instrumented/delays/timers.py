@@ -7,7 +7,6 @@ from itertools import pairwise, takewhile
 from typing import NamedTuple
 
 from raftkit.explain.instrumented.lines.targets import targets_of
-from raftkit.invariants.breaches import TIMER, Breach
 from raftkit.invariants.recording.execution import Execution
 from raftkit.invariants.recording.history import APPEND, VOTE, History
 from raftkit.invariants.recording.incarnation import END, Life, Place, TraceMark, Write
@@ -15,6 +14,7 @@ from raftkit.invariants.recording.program import mentions
 from raftkit.invariants.recording.variables import CANDIDATE, LEADER, Field
 from raftkit.invariants.rule import rule
 from raftkit.invariants.violation import SENDS, STALL_NS, Flaw, Omitted, Taken, Violation
+from raftkit.invariants.violation_kinds import TIMER, ViolationKind
 from raftkit.model import MS, SECOND, seconds
 from raftkit.trace import FaultBegan, FaultEnded, RpcAnswered, RpcDelivered, RpcFailed, RpcReplied, RpcSent
 from raftkit.trace.messages import kind_of, names_a_vote
@@ -167,7 +167,7 @@ def _silent_leader(silence: _Silence, awaited: TraceMark | None, serial: set[tup
         )
         step = Taken(awaited, flaw=Flaw.WAIT)
         advice = "send to each server without waiting for another server's reply"
-    return Violation(Breach.SILENT_LEADER, text, step, delay_ns, advice=advice)
+    return Violation(ViolationKind.SILENT_LEADER, text, step, delay_ns, advice=advice)
 
 
 def _answers_leader(place: TraceMark, term: int | None) -> bool:
@@ -193,7 +193,7 @@ def early_election(history: History) -> Iterator[Violation]:
                     "leader"
                 )
                 yield Violation(
-                    Breach.EARLY_ELECTION, text, Omitted(request, TIMER, otherwise=election), STALL_NS
+                    ViolationKind.EARLY_ELECTION, text, Omitted(request, TIMER, otherwise=election), STALL_NS
                 )
 
 
@@ -257,7 +257,7 @@ def _no_election(history: History, reset: Place) -> Violation:
     if role != CANDIDATE:  # a candidate may have answered a leader, and failed to become its follower
         text += ", although it answered no leader of its term in that time"
     step = Omitted(reset, (Field.TERM,), r"\+", within_ns=LONGEST_TIMEOUT_NS, idle=(reset.at_ns, end_ns))
-    wrong = Violation(Breach.NO_ELECTION, text, step, end_ns - reset.at_ns)
+    wrong = Violation(ViolationKind.NO_ELECTION, text, step, end_ns - reset.at_ns)
     if role == LEADER:
         text += f". Its {history.name(Field.ROLE)} has been leader since it started"
         return replace(wrong, text=text, advice="")

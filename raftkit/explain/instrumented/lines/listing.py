@@ -12,7 +12,6 @@ from raftkit.explain.instrumented.lines.marked_pass import MarkedPass
 from raftkit.explain.instrumented.lines.omitted import instead_of
 from raftkit.explain.instrumented.lines.taken import Trail, find_deciding_call, path_to_origin
 from raftkit.explain.instrumented.lines.values import values_text
-from raftkit.invariants.breaches import Inputs
 from raftkit.invariants.recording.execution import DEEPEST, Execution, Statement
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Place, TraceMark, Write
@@ -20,6 +19,7 @@ from raftkit.invariants.recording.program import ends_thread, mentions
 from raftkit.invariants.recording.records import Caught, SiteKind
 from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.violation import Flaw, Omitted, Taken
+from raftkit.invariants.violation_kinds import Inputs
 from raftkit.model import Code, CodeBasis, CodeMoment, SourceLine
 from raftkit.trace import Applied, Persisted, RpcSent, SnapshotApplied
 from raftkit.trace.messages import key_of

@@ -13,7 +13,7 @@ from raftkit.model import MOST_FIELD_FACTS, Code, CodeBasis, SourceLine, seconds
 from raftkit.support.text import listed
 
 STALE_CHECK = "stale_check"
-"""The name of the hint, if no rule is broken. A step that breaks one keeps the name of its breach."""
+"""The name of the hint, if no rule is broken. A step that breaks one keeps the name of its kind."""
 
 
 def with_stale_read(history: History, cause: Cause, stale: StaleRead) -> Cause:

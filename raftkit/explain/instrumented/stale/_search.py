@@ -26,7 +26,7 @@ _DECIDED_BY = {
     paper.LOG_MATCHING: OF_THE_LOG,
     paper.SNAPSHOT: (Field.BASE, Field.COMMIT, Field.APPLIED),
 }
-"""The variables that a rule is about, besides the inputs of its breach."""
+"""The variables that a rule is about, besides the inputs of its kind."""
 
 
 class FieldRead(NamedTuple):
@@ -161,10 +161,10 @@ def _outdated_that_matter(
 
 def _ruled_paths(history: History, violation: Violation | None) -> list[str]:
     """Return the fields on which it depends whether the paper allows a step."""
-    variables = [] if violation and violation.breach.rule in _IN_ANY_ROLE else [Field.TERM, Field.ROLE]
+    variables = [] if violation and violation.kind.rule in _IN_ANY_ROLE else [Field.TERM, Field.ROLE]
     if violation:
-        variables += [each for each in violation.breach.inputs if isinstance(each, Field)]
-        variables += _DECIDED_BY.get(violation.breach.rule, ())
+        variables += [each for each in violation.kind.inputs if isinstance(each, Field)]
+        variables += _DECIDED_BY.get(violation.kind.rule, ())
     return [history.layout.paths[each] for each in variables if each in history.layout.paths]
 
 
@@ -183,7 +183,7 @@ def _changes_by_others(
     place, threads = origin.step.place, {act.statement.thread for act in acts}
     acted_at = min(acts[0].statement.position, place.position)
     # What was read of a log stays true when the log grows, unless the step cuts the log or votes by its end.
-    minds_growth = isinstance(place, Write) or bool(violation and violation.breach.rule is paper.UP_TO_DATE)
+    minds_growth = isinstance(place, Write) or bool(violation and violation.kind.rule is paper.UP_TO_DATE)
     per_follower = {history.layout.paths.get(each) for each in (Field.NEXT, Field.MATCH)}
     return {
         path: [

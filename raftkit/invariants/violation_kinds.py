@@ -18,7 +18,7 @@ Inputs = tuple[Field | str, ...]
 _TERM, _VOTE, _MATCH = (Field.TERM,), (Field.VOTE,), (Field.MATCH,)
 
 
-class Breach(Enum):
+class ViolationKind(Enum):
     """A kind of violation. Its name, in lowercase, is the ``cause`` of an explanation.
 
     Attributes:
