@@ -135,12 +135,12 @@ def new_failure_for(
 def find_line_if_needed(failure: "SavedRun") -> None:
     """Make the instrumented run of a failure, if there was no time for it when the test ran."""
     from raftkit.report.screen.terminal import open_screen
-    from raftkit.sessions.saved.examine_saved import find_unexamined
+    from raftkit.sessions.saved.instrumented_rerun import find_uninstrumented
 
-    if unexamined := find_unexamined(failure):
+    if uninstrumented := find_uninstrumented(failure):
         with closing(open_screen()) as screen, interrupt_on_signals():
-            screen.live(lambda: f"running {unexamined.result.id} again, to find the line")
-            unexamined.make_with_picture()
+            screen.live(lambda: f"running {uninstrumented.result.id} again, to find the line")
+            uninstrumented.make_with_picture()
 
 
 def complete_needs(failure: "SavedRun") -> list[str]:

@@ -22,7 +22,7 @@ from raftkit.pytest_plugin.handover import WORKER_END, settings_of
 from raftkit.pytest_plugin.messages import RunResult, WorkerMessage, decode, encode
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunCancelled, RunnerClient
-from raftkit.runner.explaining.examining_limits import marked_unexamined
+from raftkit.runner.explaining.rerun_limits import marked_uninstrumented
 from raftkit.runner.judging.total_limit import account_of
 from raftkit.runner.repeating.one_version import SessionVersion, SourceChanged, VersionGuard, count_saves
 from raftkit.runner.request import LogEvent, RunRequest
@@ -163,10 +163,10 @@ class PytestWorker:
 
         # This form has the cause that the trace shows. If the child has hung or died, it is the first of all.
         send_ahead(result)
-        if self._settings.examines_later:
-            return marked_unexamined(request, result)
+        if self._settings.instruments_later:
+            return marked_uninstrumented(request, result)
         try:
-            return self._child.examine(request, result)
+            return self._child.rerun_instrumented(request, result)
         except Exception as error:
             return replace(result, warnings=(*result.warnings, failed_work(SEARCH_FOR_CAUSES, error)))
 

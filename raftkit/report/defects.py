@@ -47,7 +47,8 @@ class Defect:
     """Results with one reason. If they are all inconclusive, the reason may not be in the implementation.
 
     Attributes:
-        likely: Further results that probably have this reason: vacuous ones, and failures that were not examined.
+        likely: Further results that probably have this reason: vacuous ones, and failures that were not rerun
+            instrumented.
     """
 
     records: list[ReportedResult]
@@ -169,7 +170,7 @@ def _is_over_budget(failure: Failure) -> bool:
 
 
 def _with_their_likes(records: list[ReportedResult]) -> list[Defect]:
-    """Return the defects. A failure that was not examined is likely to share that of the one examined in its place."""
+    """Return the defects. A failure probably shares that of the one that was instrumented in its place."""
     keys = {record.folder: defect_key(record) for record in records if record.folder}
 
     def is_guessed(record: ReportedResult) -> bool:
@@ -182,24 +183,24 @@ def _with_their_likes(records: list[ReportedResult]) -> list[Defect]:
     return defects
 
 
-def with_examined_likes(records: Sequence[ReportedResult]) -> list[ReportedResult]:
-    """Point each stored failure that was never examined to an examined one of the same check, if there is one.
+def with_instrumented_likes(records: Sequence[ReportedResult]) -> list[ReportedResult]:
+    """Point each stored failure without an instrumented rerun to one of the same check that had one, if any.
 
     A batch keeps several runs with the same symptom, and looks for the line in only one of them.
     """
-    examined: dict[tuple[str, str], str] = {}
+    instrumented: dict[tuple[str, str], str] = {}
     for record in sorted(records, key=lambda each: not each.failure.code):
-        if _is_examined(record.failure):
-            examined.setdefault(_check(record.failure), record.folder)
+        if _was_instrumented(record.failure):
+            instrumented.setdefault(_check(record.failure), record.folder)
     return [
         record
-        if _is_examined(record.failure) or own_frames(record.failure)
-        else replace(record, like=examined.get(_check(record.failure), ""))
+        if _was_instrumented(record.failure) or own_frames(record.failure)
+        else replace(record, like=instrumented.get(_check(record.failure), ""))
         for record in records
     ]
 
 
-def _is_examined(failure: Failure) -> bool:
+def _was_instrumented(failure: Failure) -> bool:
     return bool(failure.code or failure.fields or failure.watch_note)
 
 
@@ -331,7 +332,8 @@ def _is_likely_from(results: Defect, reason: Defect) -> bool:
     """Whether results without a line probably follow from a defect that has one.
 
     A test cannot reach its situation while a function of its part is unwritten: no server restarts from a snapshot if
-    ``Snapshot`` is empty. A failure that was too long to be examined goes with examined ones of the same check.
+    ``Snapshot`` is empty. A failure that was too long to be rerun instrumented goes with instrumented ones of the same
+    check.
     """
     if all(each.result.verdict is Verdict.VACUOUS for each in results.records):
         # The suite `kv` has tests of the course's parts, and others.

@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 from raftkit_command import run_raftkit
 
-from raftkit.commands.test import examining
-from raftkit.commands.test.examining import FailedTest, examine_failures
+from raftkit.commands.test import instrumented_reruns
+from raftkit.commands.test.instrumented_reruns import FailedTest, rerun_failures
 from raftkit.model import Code, Failure, Result, Verdict
-from raftkit.runner.explaining.examining_limits import EXAMINING_SECONDS, LONG_EXAMINING_SECONDS
+from raftkit.runner.explaining.rerun_limits import LONG_RERUN_SECONDS, RERUN_SECONDS
 from raftkit.support.paths import impls_dir
 
 TESTS = ("TestInitialElection2A", "TestReElection2A", "TestManyElections2A", "TestFailNoAgree2B")
@@ -89,7 +89,7 @@ def watched(monkeypatch):
         def __init__(self, should_stop):
             pass
 
-        def examine(self, request, result, seconds):
+        def rerun_instrumented(self, request, result, seconds):
             asked.append((result.seed, seconds))
             code = None if result.failure.kind == "Hidden" else Code(file="raft.py", line=1, function="f")
             return failed(result.seed, result.failure.kind, result.cpu_seconds, code)
@@ -112,30 +112,30 @@ def watched(monkeypatch):
 
     def watch(*failures):
         runs = [
-            FailedTest(seed, None, failed(seed, *each), is_examined=False)
+            FailedTest(seed, None, failed(seed, *each), was_instrumented=False)
             for seed, each in enumerate(failures)
         ]
-        examine_failures(runs, 1, lambda run: None)
+        rerun_failures(runs, 1, lambda run: None)
         return asked, [run.like and run.like.position for run in runs]
 
-    monkeypatch.setattr(examining, "RunnerClient", Child)
-    monkeypatch.setattr(examining, "can_be_examined", lambda request, result: True)
-    monkeypatch.setattr(examining.LocalPool, "fork_children", lambda pool: None)
+    monkeypatch.setattr(instrumented_reruns, "RunnerClient", Child)
+    monkeypatch.setattr(instrumented_reruns, "can_be_instrumented", lambda request, result: True)
+    monkeypatch.setattr(instrumented_reruns.LocalPool, "fork_children", lambda pool: None)
     return watch
 
 
 def test_a_short_failure_is_watched_in_the_place_of_a_long_one(watched):
-    assert watched(("Known", 5), ("Known", 0.1), ("Known", 0.1)) == ([(1, EXAMINING_SECONDS)], [1, None, 1])
+    assert watched(("Known", 5), ("Known", 0.1), ("Known", 0.1)) == ([(1, RERUN_SECONDS)], [1, None, 1])
 
 
 def test_only_the_first_long_failure_of_a_new_kind_gets_more_time(watched):
     asked, _ = watched(("Known", 0.1), ("New", 60), ("Known", 5), ("New", 5), ("Other", 5))
-    assert asked == [(0, EXAMINING_SECONDS), (3, LONG_EXAMINING_SECONDS)]
+    assert asked == [(0, RERUN_SECONDS), (3, LONG_RERUN_SECONDS)]
 
 
 def test_a_long_failure_with_a_symptom_of_its_own_gets_more_time(watched):
     asked, _ = watched(("Known/gap", 5), ("Known/again", 0.1))
-    assert asked == [(1, EXAMINING_SECONDS), (0, LONG_EXAMINING_SECONDS)]
+    assert asked == [(1, RERUN_SECONDS), (0, LONG_RERUN_SECONDS)]
 
 
 def test_a_flood_does_not_get_more_time(watched):

@@ -61,7 +61,7 @@ def first_failure(child: RunnerClient, service: Path, test: str, first_seed: int
         result = child.run(request, RunInfo(part="kv", title="", servers=3))
         if result.verdict.is_failure:
             # The usual 10 s are too few on a slow machine.
-            failure = child.examine(request, result, 120).failure
+            failure = child.rerun_instrumented(request, result, 120).failure
             assert failure is not None
             return failure
     pytest.fail(f"{test} has not failed")

@@ -57,5 +57,7 @@ def check(implementation, isolate, replace_persister):
 
 
 if __name__ == "__main__":
-    Child._examine = lambda self, request, result: result  # a real instrumented run would differ, and say so
+    Child._rerun_instrumented = lambda self, request, result: (
+        result
+    )  # a real instrumented run would differ, and say so
     main(lambda: (run_case, check))

@@ -34,7 +34,7 @@ def test_a_worker_gets_every_field_and_parses_nothing(pytester: pytest.Pytester,
             oracles=OracleSet.LAB, clock=Clock.REAL, disk=DiskModel.POSIX, delays=False, log_level=10
         ),
         check_determinism=True,
-        examines_later=True,
+        instruments_later=True,
     )
     usual = Settings(implementation="", title="", spec="", folder=Path())
     assert all(getattr(sent, field.name) != getattr(usual, field.name) for field in fields(Settings))
@@ -72,7 +72,7 @@ def test_the_command_and_plain_pytest_make_the_same_settings(
     run(["test", *arguments])
     parsed = handover.settings_of(pytester.parseconfig(*arguments))
     # The name of the folder has the time of day.
-    assert handed == [replace(parsed, examines_later=True, folder=handed[0].folder)]
+    assert handed == [replace(parsed, instruments_later=True, folder=handed[0].folder)]
     assert handed[0].folder.parent == parsed.folder.parent
 
 

@@ -13,7 +13,7 @@ from raftkit.runner import RunRequest
 from raftkit.runner.child import abnormal_result
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.child.last_events import LastEvents, count_rpcs
-from raftkit.runner.explaining.examining_limits import can_be_examined
+from raftkit.runner.explaining.rerun_limits import can_be_instrumented
 from raftkit.suite import suites_dir
 from raftkit.support import explaining_limits
 from raftkit.trace import RpcSent, Trace
@@ -81,7 +81,7 @@ def test_a_trace_that_is_too_long_is_neither_explained_nor_drawn(tmp_path, monke
     assert (result.verdict, result.failure.kind) == (Verdict.FAILED, "NoLeader")
     assert ("raftkit shows no cause, line or timeline" in result.failure.watch_note) == is_too_long
     assert (result.failure.explanation is None) == is_too_long
-    assert can_be_examined(request_for(tmp_path), result) != is_too_long
+    assert can_be_instrumented(request_for(tmp_path), result) != is_too_long
     assert (tmp_path / "report.html").exists() != is_too_long
 
 

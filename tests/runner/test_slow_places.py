@@ -291,7 +291,7 @@ def examined_failure(implementation, folder, test="TestCrashStorm", seed=1):
         trace_file=str(folder / "trace.jsonl"),
     )
     with closing(RunnerClient()) as child:
-        result = child.examine(request, run_and_explain(request), 120)
+        result = child.rerun_instrumented(request, run_and_explain(request), 120)
     return result.failure, list(read_trace(folder / "trace.jsonl"))
 
 

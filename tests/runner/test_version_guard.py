@@ -192,8 +192,8 @@ def test_no_second_run_is_made_of_another_version(files):
         save(files, f"# all lines have moved\n{files.read_text()}")
         with pytest.raises(SourceChanged):
             child.check_fields(passing, passed)
-        examined = child.examine(failing, failed)
-    assert (examined.verdict, examined.failure.is_watch_deferred) == (Verdict.FAILED, True)
+        instrumented = child.rerun_instrumented(failing, failed)
+    assert (instrumented.verdict, instrumented.failure.is_watch_deferred) == (Verdict.FAILED, True)
     assert not files.with_name("trace.states").exists()
 
 

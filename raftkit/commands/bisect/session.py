@@ -8,7 +8,7 @@ from raftkit.commands.bisect.json_report import bisect_report
 from raftkit.commands.bisect.run import Bisect
 from raftkit.commands.bisect.summary import bisect_ending
 from raftkit.commands.bisect.versions import VERSIONS_FOLDER, version
-from raftkit.commands.stress.command import USUAL_RUNS, examine_folders, first_lines, matching_tests
+from raftkit.commands.stress.command import USUAL_RUNS, first_lines, matching_tests, rerun_folders
 from raftkit.contract import locate
 from raftkit.model import Limits, RunMode
 from raftkit.report.ending import EXITS
@@ -73,9 +73,7 @@ def _run(compared: Bisect, options: BatchOptions, pool: Pool[BatchTask], guard: 
     if not progress.was_interrupted:
         blamed = [kind.folder for kind in compared.compared().kinds.values() if compared.blame(kind)]
         with after_verdict(SEARCH_FOR_CAUSES, progress.warn):
-            examine_folders(
-                progress.folder, blamed[:GROUPS_IN_SUMMARY], min(options.jobs or cores(), cores())
-            )
+            rerun_folders(progress.folder, blamed[:GROUPS_IN_SUMMARY], min(options.jobs or cores(), cores()))
     progress.note_late_change(guard.find_change())
     if options.json:
         progress.reports.add(

@@ -120,7 +120,7 @@ def grade_one(
         write()  # the points are final, and must outlive the search for causes
         with after_verdict(SEARCH_FOR_CAUSES, print_error):
             grading.check_messages(pool, lambda _: None)
-            grading.examine(pool, lambda _: None)
+            grading.rerun_instrumented(pool, lambda _: None)
     write()
     for warning in _for_staff(grading):
         print_error(f"warning: {warning}")

@@ -35,8 +35,8 @@ from raftkit.sessions.after_verdict import after_verdict
 from raftkit.sessions.batch.workers.cores_and_signals import cores
 from raftkit.sessions.chaos import TEST
 from raftkit.sessions.course_tests import has_course_test
-from raftkit.sessions.saved.examine_saved import is_in_place, result_to_repeat
 from raftkit.sessions.saved.history import SavedRun
+from raftkit.sessions.saved.instrumented_rerun import is_in_place, result_to_repeat
 from raftkit.sessions.saved.replay import ReplayPlan, plan_replay
 from raftkit.suite import Test
 from raftkit.support.files import AtomicFile

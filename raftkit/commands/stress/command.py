@@ -16,7 +16,7 @@ from raftkit.course.name_filter import NameFilter
 from raftkit.model import CHAOS, RunMode
 from raftkit.report.screen.terminal import open_screen, print_text
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.explaining.examining_limits import EXAMINING_SECONDS, expected_seconds
+from raftkit.runner.explaining.rerun_limits import RERUN_SECONDS, expected_seconds
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runner.setup.go_lab import edition_for
 from raftkit.runner.setup.left_out import impossible_faults, runnable_tests
@@ -24,7 +24,7 @@ from raftkit.runner.setup.subject import implementation_name, scope_for
 from raftkit.sessions.batch.finding_search import FindingSearch
 from raftkit.sessions.batch.plan.offered_parts import lacking_part, offered_parts
 from raftkit.sessions.batch.plan.options import BatchOptions
-from raftkit.sessions.batch.plan.second_runs import EXAMINING, FailureToExplain, choose_explained
+from raftkit.sessions.batch.plan.second_runs import RERUNNING, FailureToExplain, choose_explained
 from raftkit.sessions.batch.plan.spec import BatchSpec, PlannedTest
 from raftkit.sessions.batch.plan.subjects import load_implementation, name_of_raft, name_tests, selection_of
 from raftkit.sessions.batch.record.journal import Entry
@@ -39,8 +39,8 @@ from raftkit.sessions.batch.workers.suite_worker import SuiteWorker
 from raftkit.sessions.batch.workers.task import BatchTask, TaskWorker
 from raftkit.sessions.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, TEST, ChaosOptions
 from raftkit.sessions.profiles import tests_in_profile
-from raftkit.sessions.saved.examine_saved import find_unexamined
 from raftkit.sessions.saved.history import SavedRun
+from raftkit.sessions.saved.instrumented_rerun import find_uninstrumented
 from raftkit.sessions.shown_build import go_lines, make_first_build
 from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.support.text import pluralize, sanitize_line
@@ -117,8 +117,8 @@ class StressCommand(BatchCommand):
     def explain(self, progress: RunProgress, jobs: int) -> Generator[Entry]:
         self._early_search.wait()
         with closing(open_screen()) as screen:
-            screen.live(lambda: EXAMINING)
-            examine_folders(progress.folder, [entry.folder for entry in progress.first_failures], jobs)
+            screen.live(lambda: RERUNNING)
+            rerun_folders(progress.folder, [entry.folder for entry in progress.first_failures], jobs)
         yield from progress.first_failures
         self._search.wait()
         from raftkit.commands.needs.session import find_needs  # only failures need it
@@ -138,9 +138,9 @@ class StressCommand(BatchCommand):
         return next_step(progress.spec, progress.done)
 
 
-def examine_folders(batch: Path, folders: list[str], jobs: int) -> None:
-    """Examine the failures in these folders of a batch, on this machine."""
-    saved = [failure for folder in folders if (failure := find_unexamined(SavedRun(batch, folder)))]
+def rerun_folders(batch: Path, folders: list[str], jobs: int) -> None:
+    """Rerun, instrumented, the failures in these folders of a batch, on this machine."""
+    saved = [failure for folder in folders if (failure := find_uninstrumented(SavedRun(batch, folder)))]
     failures = [
         FailureToExplain(run=failure, symptom=failure, seconds=expected_seconds(failure.result.cpu_seconds))
         for failure in saved  # the batch has grouped them already
@@ -149,7 +149,7 @@ def examine_folders(batch: Path, folders: list[str], jobs: int) -> None:
     with closing(LocalPool(jobs, RunnerClient)) as pool:
         # The others are too long for the usual time. They get their blame, and the note that `why` finds the line.
         for _ in pool.each(
-            saved, lambda child, failure: failure.make(child, allowed.get(failure, EXAMINING_SECONDS))
+            saved, lambda child, failure: failure.make(child, allowed.get(failure, RERUN_SECONDS))
         ):
             pass
 

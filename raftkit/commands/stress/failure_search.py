@@ -1,12 +1,12 @@
-"""Examines the first failure of each kind while ``stress`` or ``chaos`` goes on."""
+"""Reruns, instrumented, the first failure of each kind while ``stress`` or ``chaos`` goes on."""
 
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.explaining.examining_limits import EXAMINING_SECONDS, expected_seconds
+from raftkit.runner.explaining.rerun_limits import RERUN_SECONDS, expected_seconds
 from raftkit.sessions.batch.failure_search import FailureSearch
 from raftkit.sessions.batch.plan.second_runs import FailureToExplain
 from raftkit.sessions.batch.record.journal import Entry
-from raftkit.sessions.saved.examine_saved import find_unexamined
 from raftkit.sessions.saved.history import SavedRun
+from raftkit.sessions.saved.instrumented_rerun import find_uninstrumented
 
 
 class SuiteFailureSearch(FailureSearch[RunnerClient, bool]):
@@ -16,11 +16,11 @@ class SuiteFailureSearch(FailureSearch[RunnerClient, bool]):
         return FailureToExplain(run=entry, symptom=None, seconds=expected_seconds(entry.cpu_seconds))
 
     def _search(self, worker: RunnerClient, entry: Entry) -> bool:
-        failure = find_unexamined(SavedRun(self._progress.folder, entry.folder))
+        failure = find_uninstrumented(SavedRun(self._progress.folder, entry.folder))
         if failure is None:
             return False
         cost = self._cost_of(entry)
-        failure.make(worker, EXAMINING_SECONDS if cost.is_quick else cost.most_seconds)
+        failure.make(worker, RERUN_SECONDS if cost.is_quick else cost.most_seconds)
         return True
 
     def _take(self, entry: Entry, found: bool) -> None:

@@ -11,7 +11,7 @@ from pathlib import Path
 from raftkit.invariants.sentences import REACHING_TESTS
 from raftkit.model import Result, Verdict
 from raftkit.report.screen.terminal import open_screen
-from raftkit.runner.explaining.examining_limits import can_be_checked
+from raftkit.runner.explaining.rerun_limits import can_be_checked
 from raftkit.sessions.batch.finding_search import FindingSearch
 from raftkit.sessions.batch.plan.second_runs import choose_checked, has_checks
 from raftkit.sessions.batch.plan.seeds import Seeds

@@ -49,9 +49,9 @@ def _find_lines(results: SessionResults, reporter: Reporter, jobs: int) -> bool:
     """Repeat failures in instrumented runs, to find their lines. Return False if that was cut short."""
     has_finished = False
     with after_verdict(SEARCH_FOR_CAUSES, reporter.warn):
-        from raftkit.commands.test.examining import examine_session  # only failures need it
+        from raftkit.commands.test.instrumented_reruns import rerun_session_failures  # only failures need it
 
-        examine_session(results, jobs)
+        rerun_session_failures(results, jobs)
         has_finished = True
     reporter.update_failures(results.records.failures())
     return has_finished

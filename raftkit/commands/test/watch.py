@@ -34,7 +34,7 @@ SESSION_MODULES = (
     "raftkit.explain.instrumented.facts",
     "raftkit.explain.instrumented.recorded_changes",
     "raftkit.report.timeline",
-    "raftkit.runner.side_runs.examined_failure",
+    "raftkit.runner.side_runs.instrumented_rerun",
 )
 """What each session would import again. Most saves end with a failure, so the explainer is among them."""
 

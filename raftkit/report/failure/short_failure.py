@@ -331,7 +331,7 @@ def cause_and_code(
     detail: Detail = WHOLE,
     argument: str | None = "",
 ) -> list[str]:
-    """Return these rows, and a service's blame, after ``margin`` spaces. For a Raft, only if it was examined."""
+    """Return these rows, and a service's blame, after ``margin`` spaces. For a Raft, only if it was instrumented."""
     if failure is None:
         return []
     note = with_argument(DEFERRED if failure.is_watch_deferred else _note(failure), argument)
@@ -339,8 +339,8 @@ def cause_and_code(
     has_crash = is_crash(failure.kind) and (own_frames(failure) or last_words(failure, 1))
     if failure.is_watch_deferred and not (failure.explanation or has_crash):
         return rows.text("note", note, LONGEST_HEAD)
-    is_examined = failure.code or failure.fields or failure.watch_note or _waits(failure)
-    if not (is_examined or has_crash or failure.blame or note or _line_of_test(failure)):
+    was_instrumented = failure.code or failure.fields or failure.watch_note or _waits(failure)
+    if not (was_instrumented or has_crash or failure.blame or note or _line_of_test(failure)):
         return []
     return [
         *rows.of_cause(failure, says_if_none=False),

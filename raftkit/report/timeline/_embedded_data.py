@@ -88,7 +88,7 @@ def packed_past(events: Sequence[Event], shown: Mapping[str, Any]) -> str:
 
 
 def packed_states(trace: Path, events: Sequence[Event]) -> str:
-    """Return the servers' own fields as base64 of gzip of a JSON list; empty if the run was not examined."""
+    """Return the servers' own fields as base64 of gzip of a JSON list; empty if the run was not rerun instrumented."""
     states = read_states(trace)
     return _pack(msgspec.json.encode(with_crashes(states, events))) if states else ""
 

@@ -40,10 +40,10 @@ from raftkit.runner.child.messages import (
     CheckRefused,
     CommandReceived,
     Done,
-    ExamineCommand,
     FieldsChecked,
     FromChild,
     Heartbeat,
+    InstrumentedRerunCommand,
     InternalError,
     InvalidBytes,
     IsolationRefused,
@@ -57,13 +57,13 @@ from raftkit.runner.child.messages import (
 from raftkit.runner.child.process import GOODBYE_SECONDS, USUAL_HASHES, Process, can_copy
 from raftkit.runner.child.template import copy_as_template
 from raftkit.runner.child.watchdog import CHECK_LIMITS, Watchdog, harness_limits
-from raftkit.runner.explaining.examining_limits import (
-    EXAMINING_FACTOR,
-    EXAMINING_SECONDS,
-    can_be_examined,
+from raftkit.runner.explaining.rerun_limits import (
+    RERUN_FACTOR,
+    RERUN_SECONDS,
+    can_be_instrumented,
     expected_seconds,
     has_open_blame,
-    marked_unexamined,
+    marked_uninstrumented,
     without_line,
 )
 from raftkit.runner.judging.first_blame import with_first_blame
@@ -132,7 +132,7 @@ def _remove_output(command: ToChild) -> None:
     with suppress(OSError, ValueError):  # the run may have no trace
         if isinstance(command, RunCommand):
             os.unlink(command.request.trace_file)
-        elif isinstance(command, ExamineCommand):
+        elif isinstance(command, InstrumentedRerunCommand):
             os.unlink(states_file(command.result.trace_file))
 
 
@@ -294,7 +294,9 @@ class RunnerClient:
             )
         return answer
 
-    def examine(self, request: RunRequest, result: Result, seconds: float = EXAMINING_SECONDS) -> Result:
+    def rerun_instrumented(
+        self, request: RunRequest, result: Result, seconds: float = RERUN_SECONDS
+    ) -> Result:
         """Repeat a failed run instrumented, and return its result with what was found. Only its ``failure`` can change.
 
         If that takes more than ``seconds`` of processor time, or is cancelled, the failure says that this is
@@ -309,7 +311,7 @@ class RunnerClient:
 
             with suppress(RunCancelled):
                 result = with_final_blame(request, result, run_again, seconds)
-        result = self._examined(request, result, run_info, seconds)
+        result = self._after_instrumented_rerun(request, result, run_info, seconds)
         if result.verdict.is_failure and result.failure and result.failure.any_evidence.crashes:
             from raftkit.runner.side_runs.fewer_crashes import with_crash  # slow to import
 
@@ -323,27 +325,29 @@ class RunnerClient:
                 result = with_pause(request, result, run_again)
         return result
 
-    def _examined(self, request: RunRequest, result: Result, run_info: RunInfo, seconds: float) -> Result:
-        unexamined = marked_unexamined(request, result)
+    def _after_instrumented_rerun(
+        self, request: RunRequest, result: Result, run_info: RunInfo, seconds: float
+    ) -> Result:
+        uninstrumented = marked_uninstrumented(request, result)
         is_too_long = expected_seconds(result.cpu_seconds) >= seconds
-        if result.failure is None or is_too_long or not can_be_examined(request, result):
-            return unexamined
+        if result.failure is None or is_too_long or not can_be_instrumented(request, result):
+            return uninstrumented
         result = replace(result, failure=replace(result.failure, is_watch_deferred=False, watch_note=""))
         limits = harness_limits(request.limits)
-        most_seconds = EXAMINING_FACTOR * limits.cpu_seconds
+        most_seconds = RERUN_FACTOR * limits.cpu_seconds
         limits = replace(limits, cpu_seconds=min(seconds, most_seconds))
         request = replace(request, limits=limits, trace_file="")
         try:
-            answer: Result = self._ask(ExamineCommand(request, result), request, run_info, None)
+            answer: Result = self._ask(InstrumentedRerunCommand(request, result), request, run_info, None)
         except ContractError as error:
             return without_line(result, f"could not begin: {error.message}")
         except RunCancelled:
-            return unexamined
+            return uninstrumented
         if answer.trace_digest == result.trace_digest:
             return replace(result, failure=answer.failure)
         is_late = answer.failure is not None and answer.failure.kind == "CpuLimit"
         if is_late and seconds < most_seconds:
-            return unexamined
+            return uninstrumented
         if is_late or not answer.is_from_child:
             return without_line(result, f"did not finish: {answer.reason}")
         if answer.verdict is result.verdict is Verdict.BUSY:
@@ -391,7 +395,7 @@ class RunnerClient:
             if trouble:
                 answer = abnormal.for_failed_start(trouble)
             else:
-                is_harness_work = isinstance(frame, ExamineCommand | CheckFieldsCommand)
+                is_harness_work = isinstance(frame, InstrumentedRerunCommand | CheckFieldsCommand)
                 answer = self._wait_for_answer(abnormal, on_frame, is_harness_work=is_harness_work)
             if not self._is_idle:
                 self.close()  # the child has not answered by itself, so it can take no further command

@@ -29,7 +29,7 @@ class RunCommand(msgspec.Struct, frozen=True, tag="run"):
     request: RunRequest
 
 
-class ExamineCommand(msgspec.Struct, frozen=True, tag="examine"):
+class InstrumentedRerunCommand(msgspec.Struct, frozen=True, tag="instrumented rerun"):
     """Repeat the run that had this result, instrumented. Answered with the result, whose failure may say more now."""
 
     request: RunRequest
@@ -43,7 +43,7 @@ class CheckFieldsCommand(msgspec.Struct, frozen=True, tag="check fields"):
     result: Result
 
 
-ToChild = CheckCommand | RunCommand | ExamineCommand | CheckFieldsCommand
+ToChild = CheckCommand | RunCommand | InstrumentedRerunCommand | CheckFieldsCommand
 
 DUMP_SIGNAL = signal.SIGUSR1
 """Makes a child write down its Python stacks, and go on."""

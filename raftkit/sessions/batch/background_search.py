@@ -9,7 +9,7 @@ from typing import Generic, TypeVar
 from raftkit.report.screen.terminal import open_screen
 from raftkit.runner.child.client import RunCancelled
 from raftkit.sessions.after_verdict import SEARCH_FOR_CAUSES, failed_work
-from raftkit.sessions.batch.plan.second_runs import EXAMINING
+from raftkit.sessions.batch.plan.second_runs import RERUNNING
 from raftkit.sessions.batch.record.journal import Entry
 from raftkit.sessions.batch.tally.progress import RunProgress
 from raftkit.sessions.batch.views.reporters import BatchReporter
@@ -58,7 +58,7 @@ class BackgroundSearch(BatchReporter, ABC, Generic[W, Found]):
         """Let the searches that have begun come to their end, and end the thread."""
         if self._searches:
             with closing(open_screen()) as screen:
-                screen.live(lambda: EXAMINING)
+                screen.live(lambda: RERUNNING)
                 wait([search for _, search in self._searches])
         self.finish(self._progress)
 

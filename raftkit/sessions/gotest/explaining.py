@@ -8,12 +8,12 @@ from typing import TypeVar
 
 from raftkit.model import Result, Verdict
 from raftkit.report.screen.terminal import open_screen
-from raftkit.runner.explaining.examining_limits import LONG_EXAMINING_SECONDS
+from raftkit.runner.explaining.rerun_limits import LONG_RERUN_SECONDS
 from raftkit.runner.gotest.labs import is_service
 from raftkit.runner.gotest.traceable import tracing_seconds
 from raftkit.sessions.batch.plan.second_runs import (
-    EXAMINING,
     LONGEST_SECONDS,
+    RERUNNING,
     FailureToExplain,
     choose_explained,
 )
@@ -66,7 +66,7 @@ def explain_failures(
     at_a_time = min(jobs, len({each.symptom for each in failures if each.is_quick}))
     if at_a_time > 1 and not processes.are_started:
         with closing(open_screen()) as screen:
-            screen.live(lambda: EXAMINING)
+            screen.live(lambda: RERUNNING)
             explainer.prepare()
         wait_for_threads()
         processes.start(at_a_time)
@@ -75,7 +75,7 @@ def explain_failures(
     pool = LocalPool(jobs, partial(LabWorkerClient, processes))
     with closing(open_screen()) as screen, closing(pool):
         for tries, _ in choose_explained(failures, lambda entry: entry.folder in with_line):
-            screen.live(lambda: EXAMINING)
+            screen.live(lambda: RERUNNING)
             for entry, result in pool.each(tries, explain):
                 explained = record_cause(folder, spec, entry, result)
                 if explained.has_line:
@@ -108,5 +108,5 @@ def failure_to_explain(
         symptom=symptom,
         seconds=tracing_seconds(result),
         first_seconds=result.cpu_seconds,
-        most_seconds=LONGEST_SECONDS if is_always_long else LONG_EXAMINING_SECONDS,
+        most_seconds=LONGEST_SECONDS if is_always_long else LONG_RERUN_SECONDS,
     )

@@ -120,7 +120,7 @@ class SuiteRuns:
         try:
             request = self._request(task.test.id, task.seed, task.limits, task.mode)
             request = replace(request, trace_file=os.path.join(task.folder, TRACE_FILE))
-            result = self._child.examine(request, self._run(request), LONGEST_SECONDS)
+            result = self._child.rerun_instrumented(request, self._run(request), LONGEST_SECONDS)
         except ContractError as error:
             return TaskOutcome(task=task, refused=str(error))
         if result.failure:  # or the explainer of the lab's own tests would take it up

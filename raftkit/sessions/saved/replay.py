@@ -316,7 +316,7 @@ def run_in_new_child(request: RunRequest, about: RunInfo, *, finds_line: bool = 
         )
         request = replace(request, implementation=spec)
         result = child.run(request, about)
-        return child.examine(request, result) if finds_line else result
+        return child.rerun_instrumented(request, result) if finds_line else result
 
 
 def replay_file(folder: Path, name: str = REPLAY_FILE) -> Path:

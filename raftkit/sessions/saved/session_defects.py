@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from raftkit.report.defects import Defect, find_defects, with_examined_likes
+from raftkit.report.defects import Defect, find_defects, with_instrumented_likes
 from raftkit.report.reported_result import ReportedResult
 from raftkit.sessions.saved.history import DefectReport, RunOfDefect
 
@@ -10,8 +10,8 @@ from raftkit.sessions.saved.history import DefectReport, RunOfDefect
 def session_defects(stored: Sequence[DefectReport], records: Sequence[ReportedResult]) -> list[Defect]:
     """Return the defects of a run's failures, the one to start with first.
 
-    The folders alone do not say which failure was examined in place of which, so the stored groups come first.
-    Failures that they do not list are grouped anew: those of a killed run, for example.
+    The folders alone do not say which failure was rerun instrumented in place of which, so the stored groups come
+    first. Failures that they do not list are grouped anew: those of a killed run, for example.
     """
     ungrouped = {RunOfDefect(record.result.id, record.result.seed): record for record in records}
     defects = []
@@ -20,7 +20,7 @@ def session_defects(stored: Sequence[DefectReport], records: Sequence[ReportedRe
         if own:
             own.sort(key=lambda record: record.folder != report.folder)
             defects.append(Defect(own, [ungrouped.pop(run) for run in report.likely if run in ungrouped]))
-    defects += find_defects(with_examined_likes([*ungrouped.values()]))
+    defects += find_defects(with_instrumented_likes([*ungrouped.values()]))
 
     # A bare `raftkit why` opens the first stored defect, so that one must be shown.
     first_folders = [report.folder for report in stored[:1]]

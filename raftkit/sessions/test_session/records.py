@@ -30,15 +30,15 @@ class ResultRecords:
 
     Attributes:
         tested: The implementation's source, as it was when the session began.
-        examined_instead: For the position of a failure that had no instrumented run, the folder of a similar failure
-            that had one.
+        instrumented_instead: For the position of a failure that had no instrumented run, the folder of a similar
+            failure that had one.
     """
 
     def __init__(self, ledger: Ledger, settings: Settings, tested: Implementation) -> None:
         self._ledger = ledger
         self._settings = settings
         self.tested = tested
-        self.examined_instead: dict[int, str] = {}
+        self.instrumented_instead: dict[int, str] = {}
 
     def record(self, position: int, result: Result) -> ReportedResult:
         """Return the record of a result, with all that was found out about it after pytest had ended."""
@@ -48,7 +48,7 @@ class ResultRecords:
         from raftkit.report.failure.needs import load_needs  # only failures need it
 
         needs = load_needs(self._settings.folder / record.folder)
-        return replace(record, like=self.examined_instead.get(position, ""), needs=needs)
+        return replace(record, like=self.instrumented_instead.get(position, ""), needs=needs)
 
     def recipe(self, position: int) -> Recipe:
         """Return the recipe with which ``raftkit replay`` repeats a run."""

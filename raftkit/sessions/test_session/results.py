@@ -126,8 +126,8 @@ class SessionResults:
         for record in complete_records:
             self._listener.on_complete(record)
 
-        # Drawing is slow, so it comes last. A failure that is examined later is drawn then, with its line.
+        # Drawing is slow, so it comes last. A failure that is rerun instrumented later is drawn then, with its line.
         for record in complete_records:
-            is_examined_later = self.settings.examines_later and record.result.verdict.is_failure
-            if has_folder(record.result) and not is_examined_later:
+            is_instrumented_later = self.settings.instruments_later and record.result.verdict.is_failure
+            if has_folder(record.result) and not is_instrumented_later:
                 self.files.draw_timeline(record)

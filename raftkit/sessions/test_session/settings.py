@@ -28,7 +28,7 @@ class Settings:
         trace_dir: The folder that keeps the trace of every run, or None to keep only those of failures.
         json: The file for the JSON report, or None.
         live_logs: Whether the implementation's log lines are printed while it runs.
-        examines_later: Whether workers skip the instrumented run that finds the line of a failure. ``raftkit test``
+        instruments_later: Whether workers skip the instrumented run that finds the line of a failure. ``raftkit test``
             then makes it after pytest has ended, once for all failures that look alike.
     """
 
@@ -42,7 +42,7 @@ class Settings:
     live_logs: bool = False
     mode: RunMode = field(default_factory=RunMode)
     check_determinism: bool = False
-    examines_later: bool = False
+    instruments_later: bool = False
 
     def request(self, suite: str, test: str, seed: int, trace_file: str) -> RunRequest:
         """Return the request with which a runner child runs a test. ``suite`` is an absolute path."""

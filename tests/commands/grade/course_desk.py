@@ -64,7 +64,7 @@ class Desk:
         monkeypatch.setattr(session_output, "write_student", lambda *_: None)
         monkeypatch.setattr(session_output, "write_feedback", lambda *_: {})
         monkeypatch.setattr("raftkit.commands.grade.output.class_page", lambda _: b"")
-        monkeypatch.setattr(grading.Grading, "examine", lambda *_: None)
+        monkeypatch.setattr(grading.Grading, "rerun_instrumented", lambda *_: None)
         monkeypatch.setattr(grading, "same_code", _copies)
 
     def grade(self, out=OUT, pool=None, **more):

@@ -62,7 +62,7 @@ def feedback(folder: Path, **added) -> dict[str, str]:
             rubric, read_delivery(folder / "class", stack).submissions, out, isolation="trusted"
         )
         grading.open(resume=out.exists())
-    for step in (grading.run, grading.check_messages, grading.examine):
+    for step in (grading.run, grading.check_messages, grading.rerun_instrumented):
         step(ExplainingPool(**added), lambda grade: write_student(grade, "Lab", out))
     book = grading.gradebook()
     students = tuple(structs.replace(each, feedback_name=f"{each.key}_") for each in book.students)

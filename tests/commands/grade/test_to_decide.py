@@ -70,7 +70,7 @@ def pool(tmp_path, monkeypatch):
     pool = ClassPool()
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr("raftkit.commands.grade.session.open_pool", lambda *_: pool)
-    monkeypatch.setattr("raftkit.commands.grade.grading.Grading.examine", lambda *_: None)
+    monkeypatch.setattr("raftkit.commands.grade.grading.Grading.rerun_instrumented", lambda *_: None)
     monkeypatch.setattr("raftkit.commands.grade.time_estimate.seconds_per_cost", lambda _: (1.0, 1.0))
     return pool
 

@@ -100,8 +100,8 @@ def test_one_seed_of_gotest_prints_no_report_for_a_failure_that_repeats_another(
         view.add(failed)
     (tmp_path / "Test0-1/trace.jsonl").touch()
     first = progress.single_runs["Test0"]
-    examined = Failure(kind="Broken", summary="it broke", code=Code(file="raft.go", line=7, function="f"))
-    progress.update(structs.replace(first, result=replace(first.result, failure=examined)))
+    instrumented = Failure(kind="Broken", summary="it broke", code=Code(file="raft.go", line=7, function="f"))
+    progress.update(structs.replace(first, result=replace(first.result, failure=instrumented)))
     view.summary(progress, "")
     screen = capsys.readouterr().out
     assert (screen.count("Broken: it broke"), screen.count("FAILED --")) == (1, 2)

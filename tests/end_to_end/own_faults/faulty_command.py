@@ -18,7 +18,7 @@ from pathlib import Path
 AFTER_VERDICT = {
     "explain the trace": ["raftkit.explain.failure:explain"],
     "run again": [
-        "raftkit.runner.child.client:RunnerClient.examine",
+        "raftkit.runner.child.client:RunnerClient.rerun_instrumented",
         "raftkit.runner.gotest.tracing.tracer:Tracer.explain",
     ],
     "draw": ["raftkit.report.timeline._page:write_report"],

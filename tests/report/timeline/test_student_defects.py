@@ -46,22 +46,22 @@ def test_the_page_has_the_chosen_names(tmp_path: Path, monkeypatch: pytest.Monke
 
 
 def test_a_run_that_was_not_examined_inherits_no_cause(tmp_path: Path) -> None:
-    examined = failing("TestPersist12C", "A", 7)
-    alike = graded("TestPersist22C", "2C", 0.0, 10.0, (failed(1, examined.runs[0].broke),))
-    bob = student("Bob", "bob", examined, alike)
+    instrumented = failing("TestPersist12C", "A", 7)
+    alike = graded("TestPersist22C", "2C", 0.0, 10.0, (failed(1, instrumented.runs[0].broke),))
+    bob = student("Bob", "bob", instrumented, alike)
     (problem,) = student_problems(bob)
-    assert (problem.tests, problem.unexamined_tests) == ({"TestPersist12C": 1}, {"TestPersist22C": 1})
+    assert (problem.tests, problem.uninstrumented_tests) == ({"TestPersist12C": 1}, {"TestPersist22C": 1})
     write_student_page(bob, "Lab 2", tmp_path)
     assert "did not analyze them" in (tmp_path / "students/bob/report.html").read_text()
 
 
 def test_the_class_page_gives_a_cause_only_for_the_test_that_has_shown_it(tmp_path: Path) -> None:
-    examined = failing("TestPersist12C", "A", 7)
-    broke = examined.runs[0].broke
+    instrumented = failing("TestPersist12C", "A", 7)
+    broke = instrumented.runs[0].broke
     alike = graded("TestPersist22C", "2C", 0.0, 10.0, (failed(1, broke),))
     same_symptom = graded("TestPersist12C", "2C", 0.0, 10.0, (failed(1, broke),))
     write_class_page(
-        book(student("Bob", "bob", examined, alike), student("Cy", "cy", same_symptom)), tmp_path
+        book(student("Bob", "bob", instrumented, alike), student("Cy", "cy", same_symptom)), tmp_path
     )
     page = (tmp_path / "index.html").read_text()
     bob, cy = re.findall(r'<td class="why">(.*?)</td>', page, re.DOTALL)

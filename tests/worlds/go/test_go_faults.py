@@ -178,7 +178,7 @@ def test_a_timer_that_begins_anew_at_a_refused_vote_is_convicted(child: RunnerCl
     )
     result = child.run(request, RunInfo(part="chaos", title="", servers=5))
     assert (result.verdict.value, result.failure.kind) == ("failed", "NoLeader")
-    watched = child.examine(request, result)
+    watched = child.rerun_instrumented(request, result)
     assert watched.trace_digest == result.trace_digest
 
 

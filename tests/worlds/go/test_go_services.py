@@ -142,7 +142,7 @@ class TestRuns:
         (service / SWITCH).write_text("no-maybe-after-wrong-leader")
         request = request_for(service, "TestDeposedLeaderStormKV")
         request = replace(request, trace_file=str(tmp_path / "trace.jsonl"))
-        failure = child.examine(request, run(child, request), 60).failure
+        failure = child.rerun_instrumented(request, run(child, request), 60).failure
         assert failure is not None
         assert failure.blame is not None
         assert (failure.blame.layer, failure.blame.basis) == (Layer.SERVICE, Basis.RULE)
@@ -189,7 +189,7 @@ class TestRuns:
     def test_a_raft_that_keeps_applych_open_is_blamed(self, child: RunnerClient, tmp_path: Path) -> None:
         lab = changed(NEWER_LAB, {"raft1/raft.go": ("defer close(applyCh)", "")}, tmp_path)
         request = request_for(lab, "TestKilledDuringCallsStormKV")
-        failure = child.examine(request, run(child, request), 60).failure
+        failure = child.rerun_instrumented(request, run(child, request), 60).failure
         assert failure is not None
         assert failure.blame is not None
         assert (failure.kind, failure.blame.layer) == ("CallOutlivesKill", Layer.RAFT)

@@ -8,7 +8,7 @@ from go_reading import reader
 from raftkit.course.go.unsent_fields import unsent_fields
 from raftkit.explain.failure import explain
 from raftkit.model import Explanation, Failure, NotJudged, Result, Verdict
-from raftkit.runner.explaining.examining_limits import may_have_line
+from raftkit.runner.explaining.rerun_limits import may_have_line
 
 LAB = """package raft
 

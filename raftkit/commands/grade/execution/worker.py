@@ -148,7 +148,7 @@ class GradingWorker:
                 self._check(task.implementation, task.mode)
                 return GradingOutcome(task=task)
             if task.implementation.endswith(".go"):
-                # Build it first if this machine has not: a run that seems slow is not examined.
+                # Build it first if this machine has not: a run that seems slow is not rerun instrumented.
                 self._check(task.implementation, task.mode)
             if task.is_instrumented:
                 return GradingOutcome(task=task, result=self._run(task, task.test))
@@ -232,7 +232,7 @@ class GradingWorker:
             purpose=ForClaim() if is_claim else ForVerdict(),
         )
         result = self._child.run(request, RunInfo(part=test.part, title=test.title, servers=test.servers))
-        return self._child.examine(request, result) if task.is_instrumented else result
+        return self._child.rerun_instrumented(request, result) if task.is_instrumented else result
 
 
 def _for_student(error: ContractError, task: GradingTask) -> ContractError:

@@ -69,20 +69,20 @@ def for_screen(record: ReportedResult) -> ReportedResult:
 
 
 class BatchDefects:
-    """Sorts groups into defects. Groups are made before any failure is examined, so several can have one line of code.
+    """Sorts groups into defects. Groups are made before any instrumented rerun, so several can have one line of code.
 
     A group has one record for each of its tests, all with the same failure.
     """
 
     def __init__(self, folder: Path, spec: BatchSpec, groups: list[Group], is_kept: bool) -> None:
         shown = [(group, _shown_failure(folder, spec, group, is_kept)) for group in groups]
-        examined = {  # of gotest, whose tests with one seed are each a group
+        instrumented = {  # of gotest, whose tests with one seed are each a group
             group.broke.key: record.folder
             for group, record in sorted(shown, key=lambda pair: bool(pair[1].failure.code))
             if not record.failure.is_watch_deferred
         }
         shown = [
-            (group, replace(record, like=examined.get(group.broke.key, "")))
+            (group, replace(record, like=instrumented.get(group.broke.key, "")))
             if record.failure.is_watch_deferred
             else (group, record)
             for group, record in shown

@@ -12,7 +12,7 @@ from raftkit.report.checks.finding_text import finding_head
 from raftkit.report.failure.advised_commands import advised_commands
 from raftkit.report.screen.last_screen import COLUMNS
 from raftkit.report.screen.terminal import PlainScreen, TerminalScreen, is_terminal, open_screen, say
-from raftkit.sessions.batch.plan.second_runs import EXAMINING
+from raftkit.sessions.batch.plan.second_runs import RERUNNING
 from raftkit.sessions.batch.record.journal import Entry
 from raftkit.sessions.batch.record.run_folder import repeat_run
 from raftkit.sessions.batch.tally.counts import RunCount
@@ -175,7 +175,7 @@ class PlainView(PlainScreen, _TableView):
     def begin_explaining(self, progress: RunProgress) -> None:
         """Say why the counts end here, if any were printed. A terminal has a live line for this."""
         if self._next > FIRST_LINE_SECONDS:
-            self.line(f"{format_duration(progress.seconds):>6}  {EXAMINING}")
+            self.line(f"{format_duration(progress.seconds):>6}  {RERUNNING}")
 
 
 class LiveView(TerminalScreen, _TableView):

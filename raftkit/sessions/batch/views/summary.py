@@ -333,14 +333,14 @@ def _defect_lines(
     rows += [("repeat", repeat), *faster_rows(repeat, defect.shown.failure)]
     if more := more_text(defect.shown):
         rows += [("more", more)]
-    examined = (
+    instrumented = (
         explanation_lines(progress.folder / kept.folder, MARGIN, width, detail, is_kept=progress.is_kept)
         if kept
         else []
     )
     return [
         shorten(title, width * detail.prose),
-        *examined,
+        *instrumented,
         *(f"{'':{MARGIN}}{label:<{ROW_START - MARGIN}}{text}" for label, text in rows),
     ]
 

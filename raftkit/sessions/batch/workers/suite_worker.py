@@ -12,8 +12,8 @@ from raftkit.model import STATE_INVARIANTS, Result
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.conditions import Conditions
-from raftkit.runner.explaining.examining_limits import can_be_checked, why_not_checked
 from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.runner.explaining.rerun_limits import can_be_checked, why_not_checked
 from raftkit.runner.repeating.recipe import SUITE_COPY
 from raftkit.runner.request import RunRequest
 from raftkit.sessions.batch.plan.extra_runs import FirstRun, SuiteCheck
@@ -81,7 +81,7 @@ class SuiteWorker:
 
     def explain_finding(self, task: BatchTask, result: Result, seconds: float) -> Result:
         """Add the line to the failed result of a task, unless that takes more than so many seconds."""
-        return self._child.examine(_request_for(task), result, seconds)
+        return self._child.rerun_instrumented(_request_for(task), result, seconds)
 
     def _run(self, task: BatchTask, request: RunRequest) -> Result:
         test = task.test

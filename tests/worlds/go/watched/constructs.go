@@ -1,4 +1,4 @@
-// Statements and fields that the recorder must handle. test_go_watched_run.py adds this file to our lab, and finds a
+// Statements and fields that the recorder must handle. test_go_instrumented_run.py adds this file to our lab, and finds a
 // statement by the comment behind it.
 package raft
 

@@ -44,7 +44,7 @@ class LostPoints:
     """Why a student has lost points, apart from the total limit.
 
     Attributes:
-        causes: Those that examined runs have shown.
+        causes: Those that instrumented runs have shown.
         unexplained: The failed tests of which no run has shown a cause.
         symptom: What the first of those tests has seen.
     """

@@ -67,15 +67,15 @@ class Problem:
 
     @property
     def tests(self) -> dict[str, int]:
-        """In which tests, and in how many runs of each. A cause holds only for the runs that were examined."""
-        return Counter(case.test.name for case in self.cases if not self._is_unexamined(case))
+        """In which tests, and in how many runs of each. A cause holds only for the runs with an instrumented rerun."""
+        return Counter(case.test.name for case in self.cases if not self._is_uninstrumented(case))
 
     @property
-    def unexamined_tests(self) -> dict[str, int]:
+    def uninstrumented_tests(self) -> dict[str, int]:
         """The same for the runs that only have the same symptom as one with a cause."""
-        return Counter(case.test.name for case in self.cases if self._is_unexamined(case))
+        return Counter(case.test.name for case in self.cases if self._is_uninstrumented(case))
 
-    def _is_unexamined(self, case: Case) -> bool:
+    def _is_uninstrumented(self, case: Case) -> bool:
         return _has_own_cause(self.told) and not _has_own_cause(case)
 
     @property
@@ -98,7 +98,7 @@ class Problem:
 
 
 class KnownCause(NamedTuple):
-    """What an examined run has shown, and where in the student's code; ``place`` may be empty."""
+    """What an instrumented run has shown, and where in the student's code; ``place`` may be empty."""
 
     text: str
     place: str

@@ -15,9 +15,9 @@ from raftkit.sessions.batch.plan.second_runs._checks import (
     has_checks,
 )
 from raftkit.sessions.batch.plan.second_runs._explanations import (
-    EXAMINING,
     LONGEST_SECONDS,
     MOST_KINDS_AT_ONCE,
+    RERUNNING,
     FailureToExplain,
     choose_explained,
     seconds_for_finding,
@@ -25,11 +25,11 @@ from raftkit.sessions.batch.plan.second_runs._explanations import (
 
 __all__ = [
     "EARLY_SEEDS",
-    "EXAMINING",
     "FEW_TESTS",
     "LATER_WORK",
     "LONGEST_SECONDS",
     "MOST_KINDS_AT_ONCE",
+    "RERUNNING",
     "FailureToExplain",
     "StressFollowUps",
     "choose_checked",

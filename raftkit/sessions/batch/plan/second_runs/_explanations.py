@@ -1,14 +1,15 @@
 """Which failures and findings are made again to find their lines. ``raftkit why`` does that for the others.
 
 One bug fails many tests, and finding its line once is enough. So failures that look alike form a group, and the first
-quick one of each is examined. The choice follows from the caller's order, and not from which worker has ended first.
+quick one of each is rerun instrumented. The choice follows from the caller's order, and not from which worker has ended
+first.
 """
 
 from collections.abc import Callable, Hashable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 
-from raftkit.runner.explaining.examining_limits import EXAMINING_SECONDS, LONG_EXAMINING_SECONDS
+from raftkit.runner.explaining.rerun_limits import LONG_RERUN_SECONDS, RERUN_SECONDS
 
 MOST_TRIES = 3
 """Of one group. A run may hide the line that the next one shows, but some bugs have no line in any run."""
@@ -16,9 +17,9 @@ MOST_FINDINGS = 6
 """A lab with more kinds of finding has enough to fix."""
 MOST_KINDS_AT_ONCE = 6
 """The same for the failures that are explained while a batch goes on. The others wait for its end."""
-LONGEST_SECONDS = 2 * LONG_EXAMINING_SECONDS
+LONGEST_SECONDS = 2 * LONG_RERUN_SECONDS
 """For what says little without its second run: a finding, a hang, or a tester's complaint about a service."""
-EXAMINING = "rerunning failed tests to find the causes"
+RERUNNING = "rerunning failed tests to find the causes"
 """The live line meanwhile."""
 
 Run = TypeVar("Run")
@@ -40,11 +41,11 @@ class FailureToExplain(Generic[Run]):
     symptom: Hashable
     seconds: float
     first_seconds: float = 0.0
-    most_seconds: float = LONG_EXAMINING_SECONDS
+    most_seconds: float = LONG_RERUN_SECONDS
 
     @property
     def is_quick(self) -> bool:
-        return self.seconds < max(EXAMINING_SECONDS, self.first_seconds)
+        return self.seconds < max(RERUN_SECONDS, self.first_seconds)
 
 
 def choose_explained(
@@ -68,7 +69,7 @@ def choose_explained(
     waiting = [[each.run for each in group if each.is_quick] for group in groups.values()]
     for tries in range(MOST_TRIES):
         if waiting := [runs for runs in waiting if len(runs) > tries]:
-            yield [runs[tries] for runs in waiting], EXAMINING_SECONDS
+            yield [runs[tries] for runs in waiting], RERUN_SECONDS
         waiting = [runs for runs in waiting if not is_enough(runs[tries])]
 
     quickest = [

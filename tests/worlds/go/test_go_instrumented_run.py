@@ -312,6 +312,6 @@ def test_a_lab_whose_copy_does_not_compile_keeps_its_failure(tmp_path: Path, chi
     assert result.verdict is Verdict.CRASHED
     with pytest.raises(ContractError, match="does not compile"):
         record(request)
-    watched = child.examine(request, result)
+    watched = child.rerun_instrumented(request, result)
     assert "does not compile" in watched.failure.watch_note
     assert replace(watched, failure=replace(watched.failure, watch_note="")) == result

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from raftkit_command import run_raftkit
 
-from raftkit.commands.grade.execution.examined_failures import keep_examined
+from raftkit.commands.grade.execution.instrumented_reruns import keep_instrumented
 from raftkit.explain.instrumented.states import read_changes, read_states
 from raftkit.model import NO_STATEMENT, USUAL_MODE, Clock, Explanation, Failure, Limits, Result, Verdict
 from raftkit.report.files.json_report import encode_test
@@ -21,7 +21,7 @@ from raftkit.report.reported_result import ReportedResult
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.explaining.examining_limits import can_be_examined, with_reason_for_no_line
+from raftkit.runner.explaining.rerun_limits import can_be_instrumented, with_reason_for_no_line
 from raftkit.runner.repeating.recipe import load_failure
 from raftkit.runner.side_runs.instrumented_run import record
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
@@ -93,7 +93,7 @@ def test_a_watched_failure_has_its_line_and_its_states(
     request = request_for(tmp_path, isolate=isolate)
     result = run(child, request)
     trace = Path(request.trace_file).read_bytes()
-    watched = child.examine(request, result)
+    watched = child.rerun_instrumented(request, result)
 
     assert watched.failure is not None
     assert watched.failure.code is not None
@@ -123,7 +123,7 @@ def test_a_watched_run_that_goes_wrong_only_says_so(
 ) -> None:
     request = request_for(tmp_path, IF_WATCHED.format(statement) + RAISES)
     result = run(child, request)
-    assert why in only_note(child.examine(request, result), result)
+    assert why in only_note(child.rerun_instrumented(request, result), result)
     assert not states_file(request.trace_file).exists()
 
 
@@ -132,7 +132,7 @@ def test_the_text_of_a_print_may_differ_in_the_watched_run(child: RunnerClient, 
     request = request_for(tmp_path, "        print('locals:', len(locals()))\n" + RAISES)
     result = run(child, request)
     assert record(replace(request, trace_file=str(tmp_path / "other")))[0].trace_digest != result.trace_digest
-    watched = child.examine(request, result)
+    watched = child.rerun_instrumented(request, result)
     assert watched.failure is not None
     assert watched.failure.code is not None
     assert watched.failure.watch_note == ""
@@ -147,7 +147,7 @@ def test_a_watched_run_is_given_up_at_its_limit(child: RunnerClient, tmp_path: P
     result = replace(run(child, request), cpu_seconds=0.0)
     assert result.failure is not None
     deferred = replace(result, failure=replace(result.failure, is_watch_deferred=True))
-    assert child.examine(request, result, seconds=1.0) == deferred
+    assert child.rerun_instrumented(request, result, seconds=1.0) == deferred
 
 
 @pytest.mark.slow
@@ -158,12 +158,12 @@ def test_isolated_code_that_forges_a_record_changes_nothing(child: RunnerClient,
     result = run(child, request)
     with pytest.raises(InvalidRecording, match="a statement that does not exist"):
         record(replace(request, trace_file=""))
-    assert "cannot be read" in only_note(child.examine(request, result), result)
+    assert "cannot be read" in only_note(child.rerun_instrumented(request, result), result)
 
 
 def test_a_long_run_is_not_watched_by_itself(tmp_path: Path) -> None:
     client = RunnerClient(should_stop=lambda: pytest.fail("a child was asked"))
-    failure = client.examine(request_for(tmp_path), failed(cpu_seconds=3.0)).failure
+    failure = client.rerun_instrumented(request_for(tmp_path), failed(cpu_seconds=3.0)).failure
     assert failure is not None
     assert failure.is_watch_deferred
 
@@ -192,18 +192,18 @@ def test_grade_keeps_a_recording_if_only_the_text_of_a_print_differs(
     (tmp_path / "trace.jsonl").write_text(line % (1, "0xc000100"))
     (scratch / "trace.jsonl").write_text(line % (at_ns, "0xc000200"))
     (scratch / "trace.states").touch()
-    assert keep_examined(scratch, replace(failed(), trace_digest="1")) is is_kept
+    assert keep_instrumented(scratch, replace(failed(), trace_digest="1")) is is_kept
     assert (tmp_path / "trace.states").exists() is is_kept
     assert load_failure(tmp_path).trace_digest == "0"
 
 
 def test_only_failures_that_repeat_can_be_watched(tmp_path: Path) -> None:
     request = request_for(tmp_path)
-    assert can_be_examined(request, failed())
-    assert not can_be_examined(request, replace(failed(), verdict=Verdict.VACUOUS))
-    assert not can_be_examined(request, replace(failed(), trace_digest=""))
-    assert not can_be_examined(replace(request, mode=replace(USUAL_MODE, clock=Clock.REAL)), failed())
-    assert not can_be_examined(
+    assert can_be_instrumented(request, failed())
+    assert not can_be_instrumented(request, replace(failed(), verdict=Verdict.VACUOUS))
+    assert not can_be_instrumented(request, replace(failed(), trace_digest=""))
+    assert not can_be_instrumented(replace(request, mode=replace(USUAL_MODE, clock=Clock.REAL)), failed())
+    assert not can_be_instrumented(
         replace(request, implementation=str(impls_dir() / "javascript" / "raft.js")), failed()
     )
 

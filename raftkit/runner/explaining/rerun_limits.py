@@ -1,14 +1,14 @@
-"""Which failures can be examined, and how much processor time raftkit spends on that without being asked.
+"""Which failures can be rerun instrumented, and how much processor time raftkit spends on that without being asked.
 
-Go's data races, runs that were stopped from outside, and failures that are already fully explained cannot be examined.
-``raftkit/sessions/batch/plan/second_runs`` chooses among the others.
+Go's data races, runs that were stopped from outside, and failures that are already fully explained cannot be rerun
+instrumented. ``raftkit/sessions/batch/plan/second_runs`` chooses among the others.
 
 A failure is left out if its instrumented run would take more than 10 s. If that leaves defects without any, the
 quickest gets 30 s; in ``gotest``, a hang or a service gets 60 s. ``raftkit why`` allows 960 s. In ``gotest``, the
 second run has the limits of its test, and reading it may take 120 s, or 240 s in ``why``.
 
-If a test of ``gotest`` times out or fails a count of RPCs during a flood, the run is first examined up to the flood.
-Any other failure needs the whole run.
+If a test of ``gotest`` times out or fails a count of RPCs during a flood, the run is first rerun instrumented up to the
+flood. Any other failure needs the whole run.
 """
 
 from contextlib import suppress
@@ -24,15 +24,15 @@ from raftkit.support.explaining_limits import (
     too_long_note,
 )
 
-EXAMINING_SECONDS = 10.0
-"""For one failure. A user waits for its report, so a test of 3 s or more is examined only on request."""
-LONG_EXAMINING_SECONDS = 30.0
+RERUN_SECONDS = 10.0
+"""For one failure. A user waits for its report, so a test of 3 s or more is rerun instrumented only on request."""
+LONG_RERUN_SECONDS = 30.0
 """For one long failure of a run. A finished lab often fails only in its longest test."""
-EXAMINING_FACTOR = 4
+RERUN_FACTOR = 4
 """An instrumented run is expected to take this many times the processor time of the first run."""
 
 
-def can_be_examined(request: RunRequest, result: Result) -> bool:
+def can_be_instrumented(request: RunRequest, result: Result) -> bool:
     """Whether a run has failed, can be repeated exactly, and is of a language that has a recorder.
 
     A run that was ended from outside has no digest.
@@ -67,7 +67,7 @@ def why_not_checked(request: RunRequest) -> str:
 
 
 def with_reason_for_no_line(request: RunRequest, result: Result) -> Result:
-    """Return a result whose failure says why it cannot be examined, unless it has a line or a stack without that."""
+    """Return a result whose failure says why it gets no instrumented rerun, unless it already has a line or a stack."""
     failure = result.failure
     if failure is None or failure.code or not result.verdict.is_failure:
         return result
@@ -122,13 +122,13 @@ def without_line(result: Result, what_happened: str) -> Result:
 
 
 def expected_seconds(cpu_seconds: float) -> float:
-    """Return how long it takes to examine a run that took this long."""
-    return EXAMINING_FACTOR * cpu_seconds
+    """Return how long it takes to instrument a run that took this long."""
+    return RERUN_FACTOR * cpu_seconds
 
 
-def marked_unexamined(request: RunRequest, result: Result) -> Result:
-    """Return a failed result that has not been examined: it says whether ``raftkit why`` can find its line."""
-    if result.failure is None or not can_be_examined(request, result):
+def marked_uninstrumented(request: RunRequest, result: Result) -> Result:
+    """Return a failed result without an instrumented rerun: it says whether ``raftkit why`` can find its line."""
+    if result.failure is None or not can_be_instrumented(request, result):
         return with_reason_for_no_line(request, result)
     if is_above_raft(result.failure):
         return result  # it lacks only fields, and must not promise a line

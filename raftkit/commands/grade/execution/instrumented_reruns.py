@@ -1,4 +1,4 @@
-"""Which failures of a grading are examined, and how what was found joins their evidence.
+"""Which failures of a grading are rerun instrumented, and how what was found joins their evidence.
 
 No verdict or point changes.
 """
@@ -13,8 +13,8 @@ from raftkit.commands.grade.rubric import Rubric
 from raftkit.course.editions import shared_name
 from raftkit.errors import NoSuchRun
 from raftkit.model import Result
-from raftkit.runner.explaining.examining_limits import (
-    EXAMINING_SECONDS,
+from raftkit.runner.explaining.rerun_limits import (
+    RERUN_SECONDS,
     expected_seconds,
     has_open_blame,
     may_have_line,
@@ -32,11 +32,11 @@ SCRATCH = "examined"
 """The folder, inside that of a failure, for the run that repeats it."""
 
 
-def runs_to_examine(grade: StudentGrade, rubric: Rubric, grading: Path) -> Iterator[tuple[int, RunGrade]]:
+def runs_to_instrument(grade: StudentGrade, rubric: Rubric, grading: Path) -> Iterator[tuple[int, RunGrade]]:
     """Yield one kept failure of each group that the student may see in full, with the position of its test.
 
-    It is the group's quickest one. Groups that have been examined, or would take too long, are left out. Each failure
-    of a key/value service is a group of its own, because each must say whether Raft or the service has failed.
+    It is the group's quickest one. Groups that have been rerun instrumented, or would take too long, are left out. Each
+    failure of a key/value service is a group of its own, because each must say whether Raft or the service has failed.
     """
     seen = [
         (position, run)
@@ -68,7 +68,7 @@ def _of_suite(position: int, run: RunGrade) -> FailureToExplain[tuple[int, RunGr
         return FailureToExplain(run=(position, run), symptom=position, seconds=0.0)
     seconds = expected_seconds(run.cpu_seconds)
     return FailureToExplain(
-        run=(position, run), symptom=run.broke.key, seconds=seconds, most_seconds=EXAMINING_SECONDS
+        run=(position, run), symptom=run.broke.key, seconds=seconds, most_seconds=RERUN_SECONDS
     )
 
 
@@ -82,11 +82,11 @@ def _complaints(
         if (result := stored_result(grading / run.trace)) and can_be_traced(result):
             is_above_raft = shared_name(rubric.tests[position].test.lab) != "raft"
             failure = failure_to_explain((position, run), result, position, is_above_raft=is_above_raft)
-            yield replace(failure, most_seconds=EXAMINING_SECONDS) if run.broke.key in known else failure
+            yield replace(failure, most_seconds=RERUN_SECONDS) if run.broke.key in known else failure
             known.add(run.broke.key)
 
 
-def keep_examined(scratch: Path, result: Result | None, *, is_course_test: bool = False) -> bool:
+def keep_instrumented(scratch: Path, result: Result | None, *, is_course_test: bool = False) -> bool:
     """Add what an instrumented run has found to the evidence, if it is the same run; return whether it is.
 
     A failure of the course's tests gets its trace only now. The tracer has compared the runs itself, and its

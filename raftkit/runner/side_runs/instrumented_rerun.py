@@ -1,4 +1,4 @@
-"""Examines a run that has failed, and adds the line of the violation to its failure."""
+"""Reruns, instrumented, a run that has failed, and adds the line of the violation to its failure."""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -7,8 +7,8 @@ from itertools import islice
 from msgspec import structs
 
 from raftkit.model import INVARIANT_VIOLATION, Result
-from raftkit.runner.explaining.examining_limits import is_above_raft, without_line
 from raftkit.runner.explaining.explained import explained
+from raftkit.runner.explaining.rerun_limits import is_above_raft, without_line
 from raftkit.runner.purpose import ForExplanation
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.collector import RecordCollector
@@ -19,7 +19,7 @@ from raftkit.support.explaining_limits import AFTER_STEP_NS, MOST_FIELD_EVENTS
 from raftkit.trace import Logged, read_trace
 
 
-def examine_failure(request: RunRequest, result: Result) -> Result:
+def rerun_failure(request: RunRequest, result: Result) -> Result:
     """Return the result with what an instrumented run has found, and write the servers' states beside its trace.
 
     If the recording is invalid, the failure only gets a note. If the instrumented run differs in more than the text of
@@ -34,7 +34,7 @@ def examine_failure(request: RunRequest, result: Result) -> Result:
     disks = SavedDisks()
     try:
         if result.failure.kind == INVARIANT_VIOLATION:
-            return _examine_step(request, purpose, result)
+            return _rerun_for_violation(request, purpose, result)
         again, recording = record(request, collector, disks)
     except InvalidRecording:
         return without_line(result, "left a recording that cannot be read")
@@ -42,16 +42,16 @@ def examine_failure(request: RunRequest, result: Result) -> Result:
     return explained(result, request, recording=recording, copies=disks) if is_same_run else again
 
 
-def _examine_step(request: RunRequest, purpose: ForExplanation, result: Result) -> Result:
+def _rerun_for_violation(request: RunRequest, purpose: ForExplanation, result: Result) -> Result:
     """Record the run until soon after its violation. If that does not show it, record as much as the check did."""
     for most_events in (*_lengths_after_step(result), request.conditions.most_events):
         recording, events = record_passed(request.under(most_events=most_events), result, purpose)
         if events[-1].at_ns < result.lab_ns:
             recording = structs.replace(recording, is_complete=False)
-        examined = explained(result, request, recording=recording, events=events)
-        if examined.failure and examined.failure.code:
+        instrumented = explained(result, request, recording=recording, events=events)
+        if instrumented.failure and instrumented.failure.code:
             break
-    return examined
+    return instrumented
 
 
 def _lengths_after_step(result: Result) -> Iterator[int]:

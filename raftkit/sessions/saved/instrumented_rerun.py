@@ -1,4 +1,4 @@
-"""Examines a failure that is saved in its folder, and stores what was found there."""
+"""Reruns, instrumented, a failure that is saved in its folder, and stores what was found there."""
 
 import math
 import os
@@ -11,8 +11,8 @@ import msgspec
 from raftkit.errors import NoSuchRun
 from raftkit.model import SECOND, Failure, Result, Verdict
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.explaining.examining_limits import (
-    can_be_examined,
+from raftkit.runner.explaining.rerun_limits import (
+    can_be_instrumented,
     has_open_blame,
     with_reason_for_no_line,
 )
@@ -24,8 +24,8 @@ from raftkit.sessions.saved.replay import plan_replay
 from raftkit.support.paths import RESULT_FILE, TRACE_FILE, states_file
 
 
-class UnexaminedFailure:
-    """A saved failure that has not been examined yet.
+class UninstrumentedFailure:
+    """A saved failure that has not been rerun instrumented yet.
 
     Attributes:
         request: The run that failed.
@@ -37,15 +37,15 @@ class UnexaminedFailure:
         self.result = result
 
     def make(self, child: RunnerClient, seconds: float = math.inf) -> Failure | None:
-        """Examine it, and return the failure as it is stored now."""
-        failure = child.examine(self.request, self.result, seconds).failure
+        """Rerun it instrumented, and return the failure as it is stored now."""
+        failure = child.rerun_instrumented(self.request, self.result, seconds).failure
         if failure is not None and failure != self.result.failure:
             with suppress(OSError):
                 replace_failure(self._folder, failure)
         return failure
 
     def make_with_picture(self) -> None:
-        """Examine it, however long that takes, and draw its picture again."""
+        """Rerun it instrumented, however long that takes, and draw its picture again."""
         from raftkit.report.timeline import draw_beside  # slow to import
 
         with closing(RunnerClient()) as child:
@@ -55,10 +55,11 @@ class UnexaminedFailure:
                 draw_beside(self._folder / TRACE_FILE, self._folder / RESULT_FILE)
 
 
-def find_unexamined(run: SavedRun) -> UnexaminedFailure | None:
-    """Return the named failure, if it has not been examined and the implementation is as it was.
+def find_uninstrumented(run: SavedRun) -> UninstrumentedFailure | None:
+    """Return the named failure, if it has not been rerun instrumented and the implementation is as it was.
 
-    A folder that has been moved is not examined: it may come from another person, and its result names the code to run.
+    A folder that has been moved is not rerun instrumented: it may come from another person, and its result names the
+    code to run.
     """
     folder = run.path / run.selected_test
     try:
@@ -76,12 +77,14 @@ def find_unexamined(run: SavedRun) -> UnexaminedFailure | None:
         return None
     result = result_to_repeat(kept, trace)
     request = replace(plan.request, trace_file=str(trace))
-    lacks_reason = with_reason_for_no_line(request, result) != result  # examining it only adds that
+    lacks_reason = (
+        with_reason_for_no_line(request, result) != result
+    )  # an instrumented rerun of it only adds that
     if recipe.implementation.changed_files or not (
-        can_be_examined(request, result) or has_open_blame(result.failure) or lacks_reason
+        can_be_instrumented(request, result) or has_open_blame(result.failure) or lacks_reason
     ):
         return None
-    return UnexaminedFailure(folder, request, result)
+    return UninstrumentedFailure(folder, request, result)
 
 
 def is_in_place(kept: SavedFailure, folder: Path) -> bool:

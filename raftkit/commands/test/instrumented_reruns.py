@@ -9,15 +9,15 @@ from raftkit.report.defects import defect_key
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen.terminal import open_screen
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.explaining.examining_limits import (
-    EXAMINING_SECONDS,
-    LONG_EXAMINING_SECONDS,
-    can_be_examined,
+from raftkit.runner.explaining.rerun_limits import (
+    LONG_RERUN_SECONDS,
+    RERUN_SECONDS,
+    can_be_instrumented,
     expected_seconds,
     may_have_line,
 )
 from raftkit.runner.request import RunRequest
-from raftkit.sessions.batch.plan.second_runs import EXAMINING, FailureToExplain, choose_explained
+from raftkit.sessions.batch.plan.second_runs import RERUNNING, FailureToExplain, choose_explained
 from raftkit.sessions.batch.workers.pool import LocalPool
 from raftkit.sessions.test_session.results import SessionResults
 from raftkit.support.processes.fork import wait_for_threads
@@ -30,13 +30,13 @@ class FailedTest:
 
     Attributes:
         position: The run's index in the plan.
-        like: The failure that was examined in its place, if any.
+        like: The failure that was rerun instrumented in its place, if any.
     """
 
     position: int
     request: RunRequest
     result: Result
-    is_examined: bool
+    was_instrumented: bool
     like: "FailedTest | None" = None
 
     @property
@@ -47,16 +47,16 @@ class FailedTest:
 
     @property
     def is_enough(self) -> bool:
-        """Whether examining a similar failure would show no more."""
+        """Whether an instrumented rerun of a similar failure would show no more."""
         if self.failure.code:
             return True
         if self.result.verdict is Verdict.BUSY:
             return True  # an endless loop has its line in its stack
-        return not (may_have_line(self.failure) and can_be_examined(self.request, self.result))
+        return not (may_have_line(self.failure) and can_be_instrumented(self.request, self.result))
 
 
-def examine_session(results: SessionResults, jobs: int) -> None:
-    """Look for the lines of the failures that the workers have not examined, and store them."""
+def rerun_session_failures(results: SessionResults, jobs: int) -> None:
+    """Look for the lines of the failures that the workers have not rerun instrumented, and store them."""
     ledger = results.ledger
     records = results.records
 
@@ -67,13 +67,13 @@ def examine_session(results: SessionResults, jobs: int) -> None:
 
     failed_tests = _failed_tests(results)
     folders = ledger.plan.folders
-    folders_without_timeline = {folders[test.position] for test in failed_tests if not test.is_examined}
+    folders_without_timeline = {folders[test.position] for test in failed_tests if not test.was_instrumented}
     try:
-        examine_failures(failed_tests, jobs, store)
+        rerun_failures(failed_tests, jobs, store)
     finally:
         for failed_test in failed_tests:
             if failed_test.like:
-                records.examined_instead[failed_test.position] = folders[failed_test.like.position]
+                records.instrumented_instead[failed_test.position] = folders[failed_test.like.position]
         results.write_draft()
 
     # One timeline for each defect is enough. `raftkit timeline` draws the others when it is asked.
@@ -95,42 +95,42 @@ def _failed_tests(results: SessionResults) -> list[FailedTest]:
             position=position,
             request=settings.request(run.suite, run.test, run.seed, result.trace_file),
             result=result,
-            is_examined=not (settings.examines_later or result.failure.is_watch_deferred),
+            was_instrumented=not (settings.instruments_later or result.failure.is_watch_deferred),
         )
         failed_tests.append(failed_test)
     return failed_tests
 
 
-def examine_failures(runs: list[FailedTest], jobs: int, on_examined: Callable[[FailedTest], None]) -> None:
-    """Examine one failure of each symptom, and link the others to it.
+def rerun_failures(runs: list[FailedTest], jobs: int, on_instrumented: Callable[[FailedTest], None]) -> None:
+    """Rerun, instrumented, one failure of each symptom, and link the others to it.
 
-    ``on_examined`` gets each run that has changed.
+    ``on_instrumented`` gets each run that has changed.
     """
     # Only the flood has made an RpcFlood long, and its trace shows what repeats.
     known_kinds = {"RpcFlood", *(run.failure.kind for run in runs if run.failure.code)}
-    failures = [_to_explain(run, known_kinds) for run in runs if not run.is_examined]
+    failures = [_to_explain(run, known_kinds) for run in runs if not run.was_instrumented]
     symptoms = {failure.symptom for failure in failures}
     pool = LocalPool(max(1, min(jobs, len(symptoms))), RunnerClient)
 
-    def examine(chosen: Iterable[FailedTest], seconds: float) -> None:
+    def rerun_instrumented(chosen: Iterable[FailedTest], seconds: float) -> None:
         def repeat(child: RunnerClient, run: FailedTest) -> tuple[FailedTest, Result]:
-            return run, child.examine(run.request, run.result, seconds)
+            return run, child.rerun_instrumented(run.request, run.result, seconds)
 
         for run, result in pool.each(chosen, repeat):
             run.result = result
-            run.is_examined = True
-            on_examined(run)
+            run.was_instrumented = True
+            on_instrumented(run)
 
     with closing(open_screen()) as screen, closing(pool):
-        if any(can_be_examined(failure.run.request, failure.run.result) for failure in failures):
+        if any(can_be_instrumented(failure.run.request, failure.run.result) for failure in failures):
             wait_for_threads()
             pool.fork_children()
-            screen.live(lambda: EXAMINING)
+            screen.live(lambda: RERUNNING)
         try:
             for chosen, seconds in choose_explained(failures, lambda run: run.is_enough):
-                examine(chosen, seconds)
+                rerun_instrumented(chosen, seconds)
         finally:
-            _link_to_examined(failures)
+            _link_to_instrumented(failures)
 
 
 def _symptom(run: FailedTest) -> Hashable:
@@ -144,18 +144,20 @@ def _to_explain(run: FailedTest, known_kinds: set[str]) -> FailureToExplain[Fail
     return FailureToExplain(
         run=run,
         symptom=_symptom(run),
-        seconds=expected_seconds(run.result.cpu_seconds) if can_be_examined(run.request, run.result) else 0.0,
-        most_seconds=EXAMINING_SECONDS if run.failure.kind in known_kinds else LONG_EXAMINING_SECONDS,
+        seconds=expected_seconds(run.result.cpu_seconds)
+        if can_be_instrumented(run.request, run.result)
+        else 0.0,
+        most_seconds=RERUN_SECONDS if run.failure.kind in known_kinds else LONG_RERUN_SECONDS,
     )
 
 
-def _link_to_examined(failures: list[FailureToExplain[FailedTest]]) -> None:
-    """Point each failure that was not examined to one with the same symptom that was, preferably one with a line."""
-    examined = [failure for failure in failures if failure.run.is_examined]
-    examined.sort(key=lambda failure: not failure.run.failure.code)
+def _link_to_instrumented(failures: list[FailureToExplain[FailedTest]]) -> None:
+    """Point each other failure to an instrumented one with the same symptom, preferably one with a line."""
+    instrumented = [failure for failure in failures if failure.run.was_instrumented]
+    instrumented.sort(key=lambda failure: not failure.run.failure.code)
     best_by_symptom: dict[Hashable, FailedTest] = {}
-    for failure in examined:
+    for failure in instrumented:
         best_by_symptom.setdefault(failure.symptom, failure.run)
     for failure in failures:
-        if not failure.run.is_examined:
+        if not failure.run.was_instrumented:
             failure.run.like = best_by_symptom.get(failure.symptom)
