@@ -10,9 +10,9 @@ import typer
 from raftkit.cli.option_groups import with_option_groups
 from raftkit.cli.options import (
     DaskOption,
+    FailOnWarningsOption,
     JobsOption,
     PageOption,
-    RemarksOption,
     parse_jobs,
     parse_option,
     refuse_jobs_with,
@@ -21,7 +21,7 @@ from raftkit.cli.output_options import output_path
 
 
 @with_option_groups(
-    fail_on_remarks="Fail a run that has a warning about poor behaviour, such as too many heartbeats. "
+    fail_on_warnings="Fail a run that has a warning about poor behaviour, such as too many heartbeats. "
     "This has no effect on the course's own Go tests."
 )
 def grade(
@@ -109,7 +109,7 @@ def grade(
             show_default=False,
         ),
     ] = "",
-    fail_on_remarks: RemarksOption = False,
+    fail_on_warnings: FailOnWarningsOption = False,
     quiet: Annotated[
         bool,
         typer.Option("--quiet", "-q", help="Print only the summary and the cases that need your decision."),
@@ -152,7 +152,7 @@ def grade(
             again=again,
             trust=trust,
             trust_go=trust_go,
-            fail_on_remarks=fail_on_remarks,
+            fail_on_warnings=fail_on_warnings,
             quiet=quiet,
             page=page,
             dry_run=dry_run,

@@ -101,7 +101,9 @@ OraclesOption = Annotated[
 ]
 RaceOption = Annotated[bool, typer.Option("--race", help=RUN_OPTIONS["--race"])]
 PreemptOption = Annotated[bool, typer.Option("--preempt", help=RUN_OPTIONS["--preempt"])]
-RemarksOption = Annotated[bool, typer.Option("--fail-on-warnings", help=RUN_OPTIONS["--fail-on-warnings"])]
+FailOnWarningsOption = Annotated[
+    bool, typer.Option("--fail-on-warnings", help=RUN_OPTIONS["--fail-on-warnings"])
+]
 DiskOption = Annotated[DiskModel | None, typer.Option(metavar="WHICH", help=RUN_OPTIONS["--disk"])]
 ClockFactorOption = Annotated[
     int, typer.Option(metavar="N", min=1, max=LARGEST_CLOCK_FACTOR, help=RUN_OPTIONS["--clock-factor"])

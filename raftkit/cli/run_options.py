@@ -15,6 +15,7 @@ from raftkit.cli.options import (
     ClockFactorOption,
     CpuLimitOption,
     DiskOption,
+    FailOnWarningsOption,
     ImplOption,
     IsolateOption,
     JobsOption,
@@ -23,7 +24,6 @@ from raftkit.cli.options import (
     OraclesOption,
     PreemptOption,
     RaceOption,
-    RemarksOption,
     ScheduleOption,
     TestLimitOption,
     is_typed,
@@ -70,7 +70,7 @@ class CommonOptions:
     ] = False
     jobs: JobsOption = ""
     isolate: IsolateOption = False
-    fail_on_remarks: RemarksOption = False
+    fail_on_warnings: FailOnWarningsOption = False
     schedule: ScheduleOption = SIMULATOR_VERSION
     test_limit: TestLimitOption = USUAL_LIMITS["--test-limit"]
     cpu_limit: CpuLimitOption = USUAL_LIMITS["--cpu-limit"]
@@ -101,7 +101,7 @@ class CommonOptions:
     def complete_mode(self, mode: RunMode) -> RunMode:
         """Add these options to the mode that a command has made of its other options."""
         refuse_other_simulator(self.schedule, f"--schedule={self.schedule}")
-        mode = replace(mode, isolate=self.isolate, fail_on_remarks=self.fail_on_remarks)
+        mode = replace(mode, isolate=self.isolate, fail_on_remarks=self.fail_on_warnings)
         require_isolation(mode)
         return mode
 

@@ -7,7 +7,7 @@ import re
 from dataclasses import replace
 
 from raftkit.course.forks import MIT, CourseFork
-from raftkit.model import Explanation, Failure, Remark, Result
+from raftkit.model import BehaviourWarning, Explanation, Failure, Result
 
 _PHRASES = {
     "no apply_ch.put": "no send on applyCh",
@@ -47,11 +47,11 @@ def _exported(name: str) -> str:
 
 
 def result_in_go(result: Result, fork: CourseFork = MIT) -> Result:
-    """Return the result of a Go lab, its failure and its remarks for the lab's author."""
+    """Return the result of a Go lab, its failure and its warnings for the lab's author."""
     return replace(
         result,
         failure=result.failure and _failure_in_go(result.failure, fork),
-        remarks=tuple(_remark_in_go(remark, fork) for remark in result.remarks),
+        remarks=tuple(_warning_in_go(behaviour_warning, fork) for behaviour_warning in result.remarks),
         warnings=tuple(_in_fork(warning, fork) for warning in result.warnings),
     )
 
@@ -85,5 +85,5 @@ def _explanation_in_go(explanation: Explanation, fork: CourseFork) -> Explanatio
     )
 
 
-def _remark_in_go(remark: Remark, fork: CourseFork) -> Remark:
-    return replace(remark, expected=go_text(remark.expected, fork), advice=go_text(remark.advice, fork))
+def _warning_in_go(warning: BehaviourWarning, fork: CourseFork) -> BehaviourWarning:
+    return replace(warning, expected=go_text(warning.expected, fork), advice=go_text(warning.advice, fork))

@@ -1,4 +1,4 @@
-"""What a check has found: a failure, or a remark that fails nothing."""
+"""What a check has found: a failure, or a warning that fails nothing."""
 
 from dataclasses import dataclass
 from enum import StrEnum
@@ -109,7 +109,7 @@ class Failure:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Remark:
+class BehaviourWarning:
     """A habit that the lab's page advises against and its tests let pass: it fails nothing, and ends no test.
 
     Attributes:
@@ -131,10 +131,10 @@ class Remark:
 
     @property
     def can_fail(self) -> bool:
-        """Whether ``--fail-on-warnings`` counts it. A remark on what was not tested blames no server."""
+        """Whether ``--fail-on-warnings`` counts it. A warning about what was not tested blames no server."""
         return self.kind != "OrderAssumed"
 
     @property
     def habit(self) -> str:
-        """By what two remarks are the same: their kind. A suite's own, and loops, are told apart by their text."""
+        """By what two warnings are the same: their kind. A suite's own, and loops, are told apart by their text."""
         return self.summary if self.kind in ("CheckFailed", "PollingLoop") else self.kind

@@ -6,7 +6,7 @@ from enum import StrEnum
 
 from msgspec import UNSET
 
-from raftkit.model._failure import TOTAL_LIMIT, Failure, Remark
+from raftkit.model._failure import TOTAL_LIMIT, BehaviourWarning, Failure
 from raftkit.model._optional_parts import INFERRED
 from raftkit.model._run_mode import Clock
 from raftkit.model._time import SECOND
@@ -106,7 +106,7 @@ class Result:
         failure: The evidence, for every verdict but passed.
         warnings: Sentences for the reader that do not change the verdict.
         not_judged: What a pass says nothing about, since oracles could not see it.
-        remarks: What oracles noticed that does not fail the test, once for each kind.
+        warnings: What oracles noticed that does not fail the test, once for each kind.
         clock: By which it ran. By the real one ``lab_ns`` is real time, and its seed does not repeat it.
         drawn: The dimensions that the seed has drawn, if the test has any.
         slow_ns: The part of ``lab_ns`` that had slow places, and so counts for no limit.
@@ -134,7 +134,7 @@ class Result:
     failure: Failure | None = None
     warnings: tuple[str, ...] = ()
     not_judged: tuple[NotJudged, ...] = ()
-    remarks: tuple[Remark, ...] = ()
+    remarks: tuple[BehaviourWarning, ...] = ()
     clock: Clock = Clock.VIRTUAL
     printed_lines: int = 0
     log_lines: int = 0

@@ -8,13 +8,13 @@ checked.
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 
-from raftkit.model._failure import Remark
+from raftkit.model._failure import BehaviourWarning
 from raftkit.model._result import NotJudged
 
 STATE_INVARIANTS = "state_invariants"
 """The name of that check."""
 UNFINISHED_SEARCH = "UnfinishedSearch"
-"""The kind of remark for a history that the course's tester has accepted without finishing its check."""
+"""The kind of warning for a history that the course's tester has accepted without finishing its check."""
 SIZE_LIMITS_UNCHECKED = "the limits on the size of the saved log and snapshot are not checked for files"
 """The warning for a Raft that saves in its own files. Stored runs have this text, so it must not change."""
 
@@ -38,11 +38,13 @@ def suspicions_of(not_judged: Iterable[NotJudged]) -> frozenset[DroppedViolation
 
 
 def skipped_checks_of(
-    not_judged: Iterable[NotJudged], remarks: Iterable[Remark] = (), warnings: Collection[str] = ()
+    not_judged: Iterable[NotJudged],
+    behaviour_warnings: Iterable[BehaviourWarning] = (),
+    warnings: Collection[str] = (),
 ) -> frozenset[str]:
     """Return the names of the checks that one run has skipped, given these fields of its result."""
     names = {name for unread in not_judged for name in unread.oracles}
-    if any(remark.kind == UNFINISHED_SEARCH for remark in remarks):
+    if any(warning.kind == UNFINISHED_SEARCH for warning in behaviour_warnings):
         names.add("linearizability")
     if SIZE_LIMITS_UNCHECKED in warnings:
         names.add("size_limits")

@@ -1,4 +1,4 @@
-"""One row for each kind of failure and remark: the rule that it breaks, and how raftkit treats it."""
+"""One row for each kind of failure and warning: the rule that it breaks, and how raftkit treats it."""
 
 from dataclasses import dataclass
 from enum import Flag, auto

@@ -66,8 +66,8 @@ def print_log_line(config: pytest.Config, event: LogEvent) -> None:
 
 def print_summary(terminal_reporter: Any, results: SessionResults) -> None:
     """Print the table, the skipped checks, the warnings, the defects if there are several, and the verdict."""
-    from raftkit.report.checks.remarks import RemarksTold
     from raftkit.report.checks.unchecked import UncheckedSummary
+    from raftkit.report.checks.warning_summary import WarningSummary
     from raftkit.report.screen.console import last_line, table
 
     plan = results.ledger.plan
@@ -80,7 +80,7 @@ def print_summary(terminal_reporter: Any, results: SessionResults) -> None:
     lines = table(run_results, plan.runs_by_part(), ending)
     lines.append("")
     lines += UncheckedSummary(result.not_judged for result in run_results).lines()
-    lines += RemarksTold(result.remarks for result in run_results).lines()
+    lines += WarningSummary(result.remarks for result in run_results).lines()
     lines += ending.notes
     lines += [f"warning: {text}" for text in results.warnings]
     defects = results.records.defects()

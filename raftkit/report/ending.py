@@ -26,9 +26,16 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any, Self
 
-from raftkit.model import DroppedViolation, Remark, Result, Verdict, skipped_checks_of, suspicions_of
-from raftkit.report.checks.remarks import remark_lines
+from raftkit.model import (
+    BehaviourWarning,
+    DroppedViolation,
+    Result,
+    Verdict,
+    skipped_checks_of,
+    suspicions_of,
+)
 from raftkit.report.checks.unchecked import suspicion_lines
+from raftkit.report.checks.warning_summary import warning_lines
 from raftkit.report.failure.side_failure import ReportedSideFailure
 from raftkit.support.exit_codes import Exit
 from raftkit.support.text import pluralize
@@ -168,7 +175,7 @@ class CommandEnding:
     suspicions: frozenset[DroppedViolation] = frozenset()
     lacks_tests: bool = False
     fails_on_finding: bool = False
-    go_test_refusal: Remark | None = None
+    go_test_refusal: BehaviourWarning | None = None
     side_failure: ReportedSideFailure | None = None
     excused_parts: tuple[str, ...] = ()
     troubles: tuple[str, ...] = ()
@@ -226,7 +233,7 @@ class CommandEnding:
         """The lines that say why a command has not passed, where no single test shows that."""
         reasons = self.side_failure.lines() if self.side_failure else []
         if self.go_test_refusal:
-            reasons += remark_lines(self.go_test_refusal, "error: ")
+            reasons += warning_lines(self.go_test_refusal, "error: ")
         return [*reasons, *self.excused_parts]
 
     @property

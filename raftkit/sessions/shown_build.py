@@ -52,7 +52,7 @@ def make_first_build(location: Location, mode: RunMode) -> None:
     """
     if not location.language.is_package:
         return  # before the imports, which take a twentieth of a short test's time
-    from raftkit.runner.setup.go_lab import go_remarks
+    from raftkit.runner.setup.go_lab import warnings_in_go
     from raftkit.runner.setup.left_out import refuse_mode  # it imports the suites, which gotest does not need
     from raftkit.worlds.go import build, library_mark, toolchain_for
 
@@ -70,4 +70,4 @@ def make_first_build(location: Location, mode: RunMode) -> None:
                 race=mode.race,
                 replace_persister=mode.replace_persister,
             )
-            go_remarks(location, mode)  # the first time, vet reads all of Go's library
+            warnings_in_go(location, mode)  # the first time, vet reads all of Go's library

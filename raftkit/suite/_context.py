@@ -16,7 +16,7 @@ from raftkit.cluster.faults import FaultInjector
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.contract import Edition
 from raftkit.errors import RunFailed, SuiteError
-from raftkit.model import Failure, FailureLocation, Remark, Verdict
+from raftkit.model import BehaviourWarning, Failure, FailureLocation, Verdict
 from raftkit.model.evidence import Evidence
 from raftkit.suite._field_types import Saved
 from raftkit.suite._yaml_nodes import SourceLocation
@@ -91,7 +91,7 @@ class SuiteRun:
     nemesis: FaultInjector
     workload: Workload
     on_step: Callable[[StepMark], None]
-    on_remark: Callable[[Remark], None]
+    on_warning: Callable[[BehaviourWarning], None]
     edition: Edition = field(default_factory=Edition)
     background: list[ClusterTask] = field(default_factory=list)
     wakes_ns: int = 0

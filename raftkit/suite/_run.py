@@ -8,7 +8,7 @@ from raftkit.cluster.clients import Workload
 from raftkit.cluster.faults import FaultInjector
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.contract import Edition
-from raftkit.model import Remark
+from raftkit.model import BehaviourWarning
 from raftkit.suite._context import Context, StepMark, SuiteRun
 from raftkit.suite._model import Test
 from raftkit.suite.steps import clients, tasks
@@ -23,7 +23,7 @@ def run_steps(
     group: RaftGroup,
     clerks: Clerks | None = None,
     on_step: Callable[[StepMark], None],
-    on_remark: Callable[[Remark], None] = lambda _: None,
+    on_warning: Callable[[BehaviourWarning], None] = lambda _: None,
     edition: Edition | None = None,
 ) -> None:
     """Run a test's steps, one after the other, in the task that calls.
@@ -31,7 +31,7 @@ def run_steps(
     The cluster is already there, with the test's servers, network and service. Faults of its background
     come beside the steps, from the ``nemesis`` that faults among the steps come from, too. Every step
     is reported to ``on_step`` when it begins and when it has ended, also those that run in tasks of
-    their own, and what they remark on to ``on_remark``. At the end what still runs in the background is
+    their own, and what they warn of to ``on_warning``. At the end what still runs in the background is
     waited for, clients are stopped, and what a ``workload`` saw is judged.
 
     Steps allow what the tester of the lab's ``edition`` allows.
@@ -49,7 +49,7 @@ def run_steps(
         nemesis,
         workload,
         on_step,
-        on_remark,
+        on_warning,
         edition or Edition(),
         clerks=clerks,
     )

@@ -18,7 +18,7 @@ def use_services(lab, group=RaftGroup, **options):
     """Replace the lab's services, and return the list that gets the kinds of their remarks."""
     kinds = []
     lab.group = group(lab.cluster, range(3), ServiceOptions(**options))
-    lab.group.on_remark = lambda remark: kinds.append(remark.kind)
+    lab.group.on_warning = lambda warning: kinds.append(warning.kind)
     return kinds
 
 
@@ -42,13 +42,13 @@ def test_in_a_test_without_snapshots_only_commands_advance_the_service(lab, snap
 
 
 @pytest.mark.parametrize(
-    ("group", "message", "remarks"),
+    ("group", "message", "behaviour_warnings"),
     [(RaftGroup, ApplyMessage, ["OldCommandApplied"]), (ObservedGroup, ApplySeen, [])],
 )
-def test_an_old_edition_may_apply_its_placeholder_at_index_0(lab, group, message, remarks):
+def test_an_old_edition_may_apply_its_placeholder_at_index_0(lab, group, message, behaviour_warnings):
     made = use_services(lab, group, tester=TESTER_2021)
     lab.run(lambda: hand_over(lab, message(0, 1, 0, encode(None)), message(0, 1, 1, encode("a"))))
-    assert (indexes(lab, Applied), made) == ([1], remarks)
+    assert (indexes(lab, Applied), made) == ([1], behaviour_warnings)
 
 
 def test_a_saved_snapshot_that_no_service_has_made_restores_nothing(lab):
@@ -90,16 +90,16 @@ def skip_index_1_after_a_restart(lab, other_applies_after_ns):
 
 
 def test_a_server_that_runs_apart_may_skip_an_index_that_another_server_soon_applies(lab):
-    remarks = use_services(lab, tester=TESTER_2021, sees_late_applies=False)
+    behaviour_warnings = use_services(lab, tester=TESTER_2021, sees_late_applies=False)
     lab.run(lambda: skip_index_1_after_a_restart(lab, 500 * MS))
-    assert (lab.group.logs.applied[0], remarks) == ({1: "a", 2: "b"}, ["LogNotAppliedAgain"])
+    assert (lab.group.logs.applied[0], behaviour_warnings) == ({1: "a", 2: "b"}, ["LogNotAppliedAgain"])
 
 
 def test_a_skipped_index_that_no_server_applies_in_time_is_a_gap(lab):
-    remarks = use_services(lab, tester=TESTER_2021, sees_late_applies=False)
+    behaviour_warnings = use_services(lab, tester=TESTER_2021, sees_late_applies=False)
     with pytest.raises(RunFailed):
         lab.run(lambda: skip_index_1_after_a_restart(lab, 2 * SECOND))
-    assert (lab.group.logs.gap, remarks) == ((0, 1), [])
+    assert (lab.group.logs.gap, behaviour_warnings) == ((0, 1), [])
 
 
 def command(index, value="a", incarnation=1):
@@ -113,12 +113,12 @@ def snapshot(index, claimed=None, more=b""):
 
 def outcome(lab, *messages, **options):
     """Return the kinds of the remarks, or else that of the failure, and whether the course would miss that."""
-    remarks = use_services(lab, **options)
+    behaviour_warnings = use_services(lab, **options)
     try:
         lab.run(lambda: hand_over(lab, *messages))
     except RunFailed as error:
         return error.failure.kind, error.failure.beyond_course is BeyondCourse.CHECK
-    return remarks
+    return behaviour_warnings
 
 
 AGAIN = [command(1), command(1)]
@@ -164,7 +164,7 @@ def test_a_first_command_that_has_lost_its_contents_is_no_no_op(lab):
 
 @pytest.mark.parametrize(("tester", "is_missed"), [(TESTER_2022, True), (TESTER_2025, False)])
 def test_only_the_tester_of_2025_forgets_at_a_restart_what_was_applied(tester, is_missed, lab):
-    remarks = use_services(lab, tester=tester, is_as_course=True)
+    behaviour_warnings = use_services(lab, tester=tester, is_as_course=True)
 
     def steps():
         hand_over(lab, command(1))
@@ -176,7 +176,7 @@ def test_only_the_tester_of_2025_forgets_at_a_restart_what_was_applied(tester, i
     else:
         with pytest.raises(RunFailed):
             lab.run(steps)
-    assert remarks == ["LogNotAppliedAgain"] * is_missed
+    assert behaviour_warnings == ["LogNotAppliedAgain"] * is_missed
 
 
 @pytest.mark.parametrize("is_late", [False, True])

@@ -9,7 +9,7 @@ import pytest
 
 import raftkit
 from raftkit.explain.go_words import go_text, result_in_go
-from raftkit.model import Explanation, Failure, Remark, Result, Verdict
+from raftkit.model import BehaviourWarning, Explanation, Failure, Result, Verdict
 
 ROOT = Path(raftkit.__file__).parent
 ONLY_PYTHON = {
@@ -82,9 +82,13 @@ def test_a_sentence_in_the_words_of_go(python: str, go: str) -> None:
 def test_what_the_lab_printed_stays_as_it_is() -> None:
     """Only raftkit's own sentences are changed."""
     panic = Failure(kind="Panic", summary="panicked: None of my_thread", observed="None of my_thread")
-    remark = Remark(kind="X", summary="s", expected="", observed="o", advice="save current_term", at_ns=0)
+    warning = BehaviourWarning(
+        kind="X", summary="s", expected="", observed="o", advice="save current_term", at_ns=0
+    )
     result = result_in_go(
-        Result(id="X", part="2A", title="", verdict=Verdict.CRASHED, seed=1, failure=panic, remarks=(remark,))
+        Result(
+            id="X", part="2A", title="", verdict=Verdict.CRASHED, seed=1, failure=panic, remarks=(warning,)
+        )
     )
     assert result.failure == panic
     assert result.remarks[0].advice == "save currentTerm"

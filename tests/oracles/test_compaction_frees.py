@@ -82,11 +82,11 @@ def test_the_headline_has_the_measured_value():
         life.oracle.judge_held(0, 900, life.now_ns)
     with pytest.raises(RunFailed) as grown:
         life.save(900)
-    life.oracle.remark_on_held(0, 900, 0, "log", life.now_ns)
-    (remark,) = life.oracle.remarks.made.values()
+    life.oracle.warn_of_held(0, 900, 0, "log", life.now_ns)
+    (warning,) = life.oracle.behaviour_warnings.made.values()
 
     assert "900 log entries" in kept.value.failure.summary
-    assert "900 log entries" in remark.summary
+    assert "900 log entries" in warning.summary
     assert "13,530 bytes, but the limit is" in grown.value.failure.summary
 
 
@@ -192,8 +192,8 @@ def test_messages_that_cannot_be_read_leave_everybody_alone():
 def test_in_go_kept_entries_are_a_remark_even_if_a_slice_hides_them(entries, hidden, kinds):
     life = Life()
     life.grow(300)
-    life.oracle.remark_on_held(0, entries, hidden, "log", life.now_ns)
-    assert [remark.kind for remark in life.oracle.remarks.made.values()] == kinds
+    life.oracle.warn_of_held(0, entries, hidden, "log", life.now_ns)
+    assert [warning.kind for warning in life.oracle.behaviour_warnings.made.values()] == kinds
 
 
 def test_a_server_with_a_new_disk_has_no_snapshot_that_could_cover_entries():

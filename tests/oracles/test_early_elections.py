@@ -3,15 +3,15 @@
 import pytest
 from history import show
 
-from raftkit.model import MS, Remark
+from raftkit.model import MS, BehaviourWarning
 from raftkit.oracles import NoEarlyElections
-from raftkit.report.checks.remarks import RemarksTold
+from raftkit.report.checks.warning_summary import WarningSummary
 from raftkit.trace import Event, FaultBegan, RpcReplied, RpcSent
 
 APPEND = "append_entries"
 
 
-def judge(*events: Event) -> list[Remark]:
+def judge(*events: Event) -> list[BehaviourWarning]:
     """What is remarked on."""
     oracle = NoEarlyElections()
     for event in sorted(events, key=lambda event: event.at_ns):
@@ -19,7 +19,7 @@ def judge(*events: Event) -> list[Remark]:
             oracle.record(event)
         if type(event) in oracle.reads:
             oracle(event)
-    return list(oracle.remarks.made.values())
+    return list(oracle.behaviour_warnings.made.values())
 
 
 def heartbeats(term: int, from_ms: int, *, every_ms: int = 100) -> list[Event]:
@@ -47,11 +47,11 @@ HASTY = [*heartbeats(1, 0), stand(2, 430), *heartbeats(3, 1000), stand(4, 1460)]
 
 
 def test_who_stands_again_just_after_a_heartbeat_is_remarked_on() -> None:
-    (remark,) = judge(*HASTY)
-    assert remark.kind == "EarlyElection"
-    assert "restart" not in remark.expected  # messages cannot tell a short timeout from a missing restart
-    assert "too short" in remark.advice
-    assert remark.observed == (
+    (warning,) = judge(*HASTY)
+    assert warning.kind == "EarlyElection"
+    assert "restart" not in warning.expected  # messages cannot tell a short timeout from a missing restart
+    assert "too short" in warning.advice
+    assert warning.observed == (
         "server 1 became a candidate in term 4 at t=1.460s, 60 ms after a message from its leader, server 0"
     )
 
@@ -82,6 +82,8 @@ def test_the_check_is_skipped_if_only_an_unknown_message_excuses_the_elections(e
 
 
 def test_only_the_remark_advises_the_option_that_makes_it_a_failure() -> None:
-    (remark,) = judge(*HASTY)
-    assert "--fail-on-warnings" not in remark.advice  # the failure takes it over
-    assert "--fail-on-warnings shows the code" in " ".join(" ".join(RemarksTold([(remark,)]).lines()).split())
+    (warning,) = judge(*HASTY)
+    assert "--fail-on-warnings" not in warning.advice  # the failure takes it over
+    assert "--fail-on-warnings shows the code" in " ".join(
+        " ".join(WarningSummary([(warning,)]).lines()).split()
+    )

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 import pytest
 from history import show
 
-from raftkit.model import MS, SECOND, Remark
+from raftkit.model import MS, SECOND, BehaviourWarning
 from raftkit.oracles import ORACLES, Heartbeats
 from raftkit.trace import Event, FaultBegan, FaultEnded, NetworkChanged, RpcFailed, RpcReplied, RpcSent
 
@@ -30,25 +30,25 @@ def beat(
         yield RpcSent(at_ns, call + number, 0, 1, "append_entries", 70, dict(args or STEADY))
 
 
-def judge(*events: Event) -> list[Remark]:
+def judge(*events: Event) -> list[BehaviourWarning]:
     """Show them in the order of their times; return what is remarked."""
     oracle = Heartbeats()
     show(oracle, sorted(events, key=lambda event: event.at_ns))
-    return list(oracle.remarks.made.values())
+    return list(oracle.behaviour_warnings.made.values())
 
 
 @pytest.mark.parametrize("args", [STEADY, EARLY, {**STEADY, "entries": None}])
 @pytest.mark.parametrize("every_ms", [20, 50, 80])
 def test_too_many_are_remarked_on_once(every_ms, args):
     """Whatever the message has beside its lack of entries."""
-    (remark,) = judge(*beat(every_ms, args=args, seconds=10))
-    assert remark.kind == "TooManyHeartbeats"
+    (warning,) = judge(*beat(every_ms, args=args, seconds=10))
+    assert warning.kind == "TooManyHeartbeats"
     assert (
-        remark.summary
+        warning.summary
         == f"server 0 sends server 1 {1000 / every_ms:.0f} heartbeats a second, but the lab allows ten"
     )
-    assert "from t=0.000s to t=2.000s" in remark.observed
-    assert remark.at_ns == 2 * SECOND
+    assert "from t=0.000s to t=2.000s" in warning.observed
+    assert warning.at_ns == 2 * SECOND
 
 
 def test_a_breach_later_on_is_a_breach():
@@ -137,4 +137,4 @@ def test_a_steady_leader_alarms_nobody(name):
     """None of the others either."""
     oracle = ORACLES[name]()
     show(oracle, beat(100))
-    assert not oracle.remarks.made
+    assert not oracle.behaviour_warnings.made

@@ -23,7 +23,7 @@ def outcome(history):
         runner.at_end()
     except RunFailed as error:
         return error.failure.kind
-    return {remark.kind for remark in runner.remarks} | skipped_checks_of(runner.not_judged)
+    return {warning.kind for warning in runner.behaviour_warnings} | skipped_checks_of(runner.not_judged)
 
 
 def vote(history, source, target, term, name=None, granted=True, **flags):

@@ -24,7 +24,7 @@ class Slow(History):
 
 def kinds(oracle, history):
     show(oracle, history.events)
-    return [each.kind for each in oracle.remarks.made.values()]
+    return [each.kind for each in oracle.behaviour_warnings.made.values()]
 
 
 def beat(history, term):

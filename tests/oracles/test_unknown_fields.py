@@ -39,7 +39,7 @@ def left_out(events, method, part, change, **mode):
             structs.replace(event, **{part: change(getattr(event, part))}) if is_changed else event
         )
     oracles.at_end()
-    assert oracles.remarks == ()
+    assert oracles.behaviour_warnings == ()
     return oracles.not_judged
 
 

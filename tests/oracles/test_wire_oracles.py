@@ -763,9 +763,9 @@ def test_a_request_for_votes_that_comes_out_of_a_late_thread_is_remarked_on(hist
     """It is no vote until somebody leads by it."""
     oracle = ORACLES["one_vote"]()
     judge(oracle, history())
-    remark = oracle.remarks.made["AskedAfterVoting"]
-    assert remark.summary == "server 1 asks for votes in term 2, in which it votes for server 0"
-    assert "server 1 asked for votes at t=" in remark.observed
+    warning = oracle.behaviour_warnings.made["AskedAfterVoting"]
+    assert warning.summary == "server 1 asks for votes in term 2, in which it votes for server 0"
+    assert "server 1 asked for votes at t=" in warning.observed
     assert list(oracle.record.doubtful_votes) == [(1, 2)]
 
 
@@ -773,7 +773,7 @@ def test_a_server_that_surely_stands_is_not_remarked_on():
     """Nobody had told it of the term."""
     oracle = ORACLES["one_vote"]()
     judge(oracle, votes_once_a_term())
-    assert not oracle.remarks.made
+    assert not oracle.behaviour_warnings.made
 
 
 def test_a_candidate_that_asks_itself_is_not_remarked_on():
@@ -782,4 +782,4 @@ def test_a_candidate_that_asks_itself_is_not_remarked_on():
     history = History().vote(1, 1, term=2)
     history.stand(1, 2, term=2)
     judge(oracle, history)
-    assert not oracle.remarks.made
+    assert not oracle.behaviour_warnings.made

@@ -10,15 +10,15 @@ from raftkit.explain.server_names import short_server_names, with_clerks
 from raftkit.model import (
     MS,
     SECOND,
+    BehaviourWarning,
     Explanation,
     ExplanationStep,
     Failure,
     FailureLocation,
-    Remark,
     Result,
     Verdict,
 )
-from raftkit.report.checks.remarks import RemarksTold
+from raftkit.report.checks.warning_summary import WarningSummary
 from raftkit.report.ending import CommandEnding, RunVerdict
 from raftkit.report.failure.failure_layout import failure_text
 from raftkit.report.failure.short_failure import cause_of
@@ -153,7 +153,7 @@ def test_a_run_on_the_console(quiet: bool) -> None:
 
 def test_a_remark_of_many_runs_is_told_once_and_fits_a_terminal() -> None:
     first, later = (
-        Remark(
+        BehaviourWarning(
             kind="TooManyHeartbeats",
             summary=f"server 0 sends server {to} 50 heartbeats a second",
             expected="at most ten a second to each follower while nothing happens (the lab's instructions, 2A)",
@@ -163,7 +163,7 @@ def test_a_remark_of_many_runs_is_told_once_and_fits_a_terminal() -> None:
         )
         for to in (1, 2)
     )
-    told = RemarksTold([(first,), (), (later,)])
+    told = WarningSummary([(first,), (), (later,)])
     assert told.lines() == [
         "warning: server 0 sends server 1 50 heartbeats a second (in 2 of 3 runs)",
         "  wanted  at most ten a second to each follower while nothing happens (the lab's",
@@ -173,14 +173,16 @@ def test_a_remark_of_many_runs_is_told_once_and_fits_a_terminal() -> None:
         "these warnings fail a test only if you add --fail-on-warnings",
     ]
     assert [(each["kind"], each["runs"]) for each in told.as_json()] == [("TooManyHeartbeats", 2)]
-    assert RemarksTold([()]).lines() == []
+    assert WarningSummary([()]).lines() == []
 
 
 def test_quiet_shows_remarks() -> None:
-    remark = Remark(kind="Habit", summary="a habit", expected="e", observed="o", advice="a", at_ns=1)
+    warning = BehaviourWarning(
+        kind="Habit", summary="a habit", expected="e", observed="o", advice="a", at_ns=1
+    )
     screen = Lines()
     console = Console(screen, implementation="impls/mine", seeds=[7], quiet=True)
-    console.summary(CommandEnding.of([result()]), [result(remarks=(remark,))], "seed 7", 1.25)
+    console.summary(CommandEnding.of([result()]), [result(behaviour_warnings=(warning,))], "seed 7", 1.25)
     assert (screen.lines[0], screen.lines[-1][:4]) == ("warning: a habit", "PASS")
 
 

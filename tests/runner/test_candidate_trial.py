@@ -95,10 +95,10 @@ def test_a_candidate_that_votes_for_another_fails(tmp_path, design):
 def test_a_follower_with_a_late_request_passes_with_a_remark_that_has_only_facts(tmp_path, asks):
     result = run(tmp_path, votes_twice=False, after=asks)
     assert (result.verdict, result.not_judged) == (Verdict.PASSED, ())
-    (remark,) = result.remarks
-    assert remark.kind == "AskedAfterVoting"
-    assert "learned" not in remark.observed
-    assert "candidate" not in remark.observed
+    (warning,) = result.remarks
+    assert warning.kind == "AskedAfterVoting"
+    assert "learned" not in warning.observed
+    assert "candidate" not in warning.observed
 
 
 def test_the_check_is_skipped_if_the_copy_never_becomes_a_candidate(tmp_path, monkeypatch):

@@ -247,10 +247,12 @@ def test_a_killed_raft_that_keeps_its_lock_fails(runs):
     assert [result.verdict for result, _ in runs(source, seeds=[1], delays=False)] == [Verdict.PASSED]
 
 
-@pytest.mark.parametrize(("at_kill", "remarks"), [("del self.mu", ["RaisesAfterKill"]), ("pass", [])])
-def test_an_exception_of_a_killed_raft_is_a_remark(runs, at_kill, remarks):
+@pytest.mark.parametrize(
+    ("at_kill", "behaviour_warnings"), [("del self.mu", ["RaisesAfterKill"]), ("pass", [])]
+)
+def test_an_exception_of_a_killed_raft_is_a_remark(runs, at_kill, behaviour_warnings):
     ((result, _),) = runs(raft() + f"        {at_kill}\n", seeds=[1])
-    assert (result.verdict, [each.kind for each in result.remarks]) == (Verdict.PASSED, remarks)
+    assert (result.verdict, [each.kind for each in result.remarks]) == (Verdict.PASSED, behaviour_warnings)
 
 
 @pytest.mark.parametrize(

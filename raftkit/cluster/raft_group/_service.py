@@ -20,7 +20,7 @@ from raftkit.cluster.raft_group._snapshot_bytes import Contents, SnapshotBytes
 from raftkit.cluster.raft_group._tester_check_failures import corrupt_snapshot, snapshot_mismatch
 from raftkit.course.testers import ApplyFault
 from raftkit.errors import RunFailed
-from raftkit.model import MS, BeyondCourse, Remark
+from raftkit.model import MS, BehaviourWarning, BeyondCourse
 from raftkit.oracles.shared.applied_in_order import old_snapshot
 from raftkit.trace import Applied, Restored, SnapshotApplied, SnapshotTaken
 from raftkit.worlds.messages import ApplyMessage, Snapshot, TakeApply
@@ -55,7 +55,7 @@ class TesterService:
     """The state machine above one incarnation of a server.
 
     The course's testers do not notice some faults of a Raft. This service goes on after those that are allowed, as
-    that tester does, and remarks on them. The others fail the test, and the failure says that the tester differs.
+    that tester does, and warns of them. The others fail the test, and the failure says that the tester differs.
 
     Attributes:
         last_applied: Highest index that it has taken; 0 at first.
@@ -68,14 +68,14 @@ class TesterService:
         server: int,
         incarnation: int,
         options: ServiceOptions,
-        on_remark: Callable[[Remark], None],
+        on_warning: Callable[[BehaviourWarning], None],
     ) -> None:
         self._cluster = cluster
         self._server = server
         self._incarnation = incarnation
         self._logs = logs
         self._options = options
-        self._on_remark = on_remark
+        self._on_warning = on_warning
         self._offset = STAGGER * server if options.staggered else 0
         self._inbox: deque[ApplyMessage] = deque()
         self._log: list[Any] = [None]
@@ -109,7 +109,7 @@ class TesterService:
             self._cluster.kernel.wake(self._task)
 
     def on_snapshot_shrunk(self, old: bytes, new: bytes) -> None:
-        """Remark on a saved snapshot that goes back."""
+        """Warn of a saved snapshot that goes back."""
         if ADAPTER_IMAGE in self._cluster.disk(self._server)[0]:
             return
         before = self._snapshots.read(old, self.last_applied)
@@ -266,7 +266,9 @@ class TesterService:
         return index <= max(had_taken, self._cluster.applied_late(self._server))
 
     def _warn(self, warning: warnings.ServiceWarning) -> None:
-        self._on_remark(Remark(**asdict(warning), at_ns=self._cluster.now_ns, servers=(self._server,)))
+        self._on_warning(
+            BehaviourWarning(**asdict(warning), at_ns=self._cluster.now_ns, servers=(self._server,))
+        )
 
     def _is_slow_at(self, index: int) -> bool:
         members = list(self._logs.applied)

@@ -7,7 +7,7 @@ _NOT_CHECKED = "the tester of this lab's edition does not check this"
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ServiceWarning:
-    """The texts of a ``Remark``. The service adds the time and the server."""
+    """The texts of a ``BehaviourWarning``. The service adds the time and the server."""
 
     kind: str
     summary: str

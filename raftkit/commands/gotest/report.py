@@ -106,7 +106,7 @@ class JsonFile(ResultFile):
     def content(self) -> bytes:
         progress, runs = self._progress, [self._runs[key] for key in sorted(self._runs)]
         checks = progress.check_summary()
-        remarks = progress.tally.remarks.as_json()
+        behaviour_warnings = progress.tally.behaviour_warnings.as_json()
         return json_report(
             implementation=progress.spec.versions[0].named,
             seeds=sorted({seed for seed, _ in self._runs}) or [progress.spec.seeds.at(0)],
@@ -117,7 +117,7 @@ class JsonFile(ResultFile):
             more={
                 "tests_not_run": progress.tests_not_run,
                 "folder": str(progress.folder),
-                **({"remarks": remarks} if remarks else {}),
+                **({"remarks": behaviour_warnings} if behaviour_warnings else {}),
                 "groups": [group_report(progress, each) for each in progress.tally.groups],
                 **({} if progress.is_under_way else defects_json(progress.find_defects().defects, checks)),
                 **findings_json(checks),

@@ -109,7 +109,7 @@ class PerfBatch(StressCommand):
         tally = progress.tally
         notes = [
             *tally.unjudged.lines()[:1],
-            *tally.remarks.headlines(),
+            *tally.behaviour_warnings.headlines(),
             *self.ending.notes,
             *self.misfit_lines(),
         ]

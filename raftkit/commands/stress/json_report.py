@@ -27,7 +27,7 @@ def stress_report(progress: RunProgress) -> dict[str, Any]:
         "tests": [{"test": name} | _count(count) for name, count in progress.tally.tests.items()],
         "groups": [group_report(progress, group) for group in progress.tally.groups],
         "not_judged": progress.tally.unjudged.as_json(),
-        "remarks": progress.tally.remarks.as_json(),
+        "remarks": progress.tally.behaviour_warnings.as_json(),
         "warnings": progress.run_warnings.texts,
         **defects_json(progress.find_defects().defects, progress.check_summary()),
         **findings_json(progress.check_summary()),

@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 
-from raftkit.model import Failure, NotJudged, Remark
+from raftkit.model import BehaviourWarning, Failure, NotJudged
 from raftkit.oracles.shared.record import Record
 from raftkit.trace.conventions import Convention, Subject, doubted_in_side_runs, is_confirmed
 
@@ -49,7 +49,7 @@ class Objections:
         self.to_first_leader: Failure | None = None
         self._dropped: dict[Convention, dict[str, None]] = defaultdict(dict)  # the oracles that made them
 
-    def stands(self, oracle: str, objection: Failure | Remark) -> bool:
+    def stands(self, oracle: str, objection: Failure | BehaviourWarning) -> bool:
         """Return whether an objection holds under every reading of the run. If not, its oracle counts as skipped."""
         variant, index = (
             (objection.variant, objection.index) if isinstance(objection, Failure) else ("", None)

@@ -1,1 +1,1 @@
-"""What passing runs have shown: findings, remarks, and how much was checked."""
+"""What passing runs have shown: findings, warnings, and how much was checked."""

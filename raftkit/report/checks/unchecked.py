@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from raftkit.model import APP_UNDECODED, DroppedViolation, NotJudged, unknown_methods_text
-from raftkit.report.checks.remarks import labelled_rows
+from raftkit.report.checks.warning_summary import labelled_rows
 from raftkit.support.text import listed, pluralize, sanitize_line
 
 MOST_TOLD = 8

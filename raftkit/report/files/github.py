@@ -21,7 +21,7 @@ from raftkit.course.names import rename_tests
 from raftkit.model import Failure
 from raftkit.report.checks.check_summary import CheckSummary
 from raftkit.report.checks.finding_text import finding_report, finding_title
-from raftkit.report.checks.remarks import remark_lines
+from raftkit.report.checks.warning_summary import warning_lines
 from raftkit.report.defects import Defect
 from raftkit.report.ending import GO_TEST_REFUSES, CommandEnding
 from raftkit.report.failure.crash_rows import own_frames
@@ -102,7 +102,7 @@ def finding_annotations(checks: CheckSummary, ending: CommandEnding) -> list[Ann
         for each in checks.findings
     ]
     if refusal := ending.go_test_refusal:
-        message = "\n".join(remark_lines(refusal, "error: "))
+        message = "\n".join(warning_lines(refusal, "error: "))
         annotations.append(Annotation(title=GO_TEST_REFUSES, message=message, place=None))
     if side := ending.side_failure:
         annotations.append(Annotation(title=side.title, message="\n".join(side.lines()), place=None))

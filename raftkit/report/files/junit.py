@@ -16,7 +16,7 @@ from xml.etree import ElementTree as xml
 from raftkit.model import Verdict
 from raftkit.report.checks.check_summary import ReportedFinding
 from raftkit.report.checks.finding_text import finding_title
-from raftkit.report.checks.remarks import remark_lines
+from raftkit.report.checks.warning_summary import warning_lines
 from raftkit.report.ending import GO_TEST_REFUSES, CommandEnding, count_texts
 from raftkit.report.failure.failure_layout import failure_text
 from raftkit.report.reported_result import ReportedResult
@@ -96,7 +96,7 @@ def command_junit_xml(
         outcome = JunitOutcome("failure", side.title, escape_commands("\n".join(side.lines())))
         cases.append(JunitCase(classname="raftkit", name="learning the names", seconds=0, outcome=outcome))
     if refusal := ending.go_test_refusal:
-        text = escape_commands("\n".join(remark_lines(refusal, "error: ")))
+        text = escape_commands("\n".join(warning_lines(refusal, "error: ")))
         outcome = JunitOutcome("failure", GO_TEST_REFUSES, text)
         cases.append(JunitCase(classname="raftkit", name="go test", seconds=0, outcome=outcome))
     is_red = any(case.outcome and case.outcome.tag != "skipped" for case in cases)

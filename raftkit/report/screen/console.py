@@ -17,8 +17,8 @@ from raftkit.course.names import shown_part
 from raftkit.model import APP_PART_UNREAD, MISSING_PARTS, SECOND, Result, Verdict, comes_last
 from raftkit.report.checks.app_notes import covered_lines, variable_lines
 from raftkit.report.checks.check_summary import NO_CHECKS, CheckSummary
-from raftkit.report.checks.remarks import RemarksTold
 from raftkit.report.checks.unchecked import UncheckedSummary
+from raftkit.report.checks.warning_summary import WarningSummary
 from raftkit.report.ending import CommandEnding
 from raftkit.report.failure.advised_commands import more_lines, with_argument
 from raftkit.report.hidden_lines import hidden_lines_note
@@ -317,12 +317,20 @@ class Console:
         if is_github_actions():
             from raftkit.report.files.github import finding_annotations, publish_run
 
-            remarks = RemarksTold(result.remarks for result in results).lines(ending.go_test_refusal)
+            behaviour_warnings = WarningSummary(result.remarks for result in results).lines(
+                ending.go_test_refusal
+            )
             unchecked = UncheckedSummary(result.not_judged for result in results).lines()
             checked = checks.extent.lines(is_clean=is_clean)
             publish_run(
                 last,
-                [*table(results, self.planned, ending), *unchecked, *remarks, *checked, *ending.notes],
+                [
+                    *table(results, self.planned, ending),
+                    *unchecked,
+                    *behaviour_warnings,
+                    *checked,
+                    *ending.notes,
+                ],
                 defects,
                 findings=finding_annotations(checks, ending),
             )
@@ -344,7 +352,7 @@ class Console:
         self.screen.line(last, ending.style)
 
     def _print_notes(self, results: Sequence[Result], ending: CommandEnding) -> None:
-        """Print the table, what was not judged, and the remarks."""
+        """Print the table, what was not judged, and the warnings."""
         is_whole = bool(results) and not self.quiet
         if is_whole:
             self.screen.line("")
@@ -353,8 +361,10 @@ class Console:
                 self.screen.line(line)
         self._print_warnings_of_passes()
         unchecked = UncheckedSummary(result.not_judged for result in results).lines() if is_whole else []
-        remarks = RemarksTold(result.remarks for result in results).lines(ending.go_test_refusal)
-        for line in [*unchecked, *remarks]:
+        behaviour_warnings = WarningSummary(result.remarks for result in results).lines(
+            ending.go_test_refusal
+        )
+        for line in [*unchecked, *behaviour_warnings]:
             self.screen.line(line, "yellow")
         if is_whole and (printed := sum(result.printed_lines for result in results)) and not self.in_full:
             self.screen.line(f"the implementation printed {printed:,} lines; -v shows them")
@@ -396,7 +406,7 @@ class Console:
         notes = [] if self.quiet else UncheckedSummary(result.not_judged for result in results).lines()
         if has_cause(defects[0].shown.failure):  # else the missing checks might have found one
             notes = notes[:2]
-        notes += RemarksTold(result.remarks for result in results).headlines(ending.go_test_refusal)
+        notes += WarningSummary(result.remarks for result in results).headlines(ending.go_test_refusal)
         if (printed := sum(result.printed_lines for result in results)) and not (self.in_full or self.quiet):
             notes.append(f"the implementation printed {printed:,} lines; -v shows them")
         for line in ["", *notes, ""] if notes else [""]:

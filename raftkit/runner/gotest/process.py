@@ -13,7 +13,7 @@ from typing import Self
 
 from raftkit.course.go.course_files import DAEMONS
 from raftkit.course.go.text import TEST_DATA
-from raftkit.model import SECOND, Clock, Limits, Remark
+from raftkit.model import SECOND, BehaviourWarning, Clock, Limits
 from raftkit.model.harshness import Harshness
 from raftkit.model.slow_places import LastPause
 from raftkit.runner.child.client import RunCancelled, never_cancel
@@ -94,7 +94,7 @@ class GoTestProgram:
         stop_ns: When to end a test, in place of its limit.
         deadline_ns: When the tester gives up on an agreement, in place of its own deadline.
         harsh: None for a plain run.
-        remarks: What would keep ``go test`` from running these tests.
+        behaviour_warnings: What would keep ``go test`` from running these tests.
         tapped: The same tests with the taps that the oracles need, if they are built.
         sources: The files of Raft that this twin can record.
         why_untapped: Why there is no such twin, although one was wanted.
@@ -110,7 +110,7 @@ class GoTestProgram:
     stop_ns: int | None = None
     deadline_ns: int | None = None
     harsh: HarshConditions | None = None
-    remarks: tuple[Remark, ...] = ()
+    behaviour_warnings: tuple[BehaviourWarning, ...] = ()
     tapped: BuiltProgram | None = None
     sources: tuple[SourceLoaded, ...] = ()
     why_untapped: str = ""

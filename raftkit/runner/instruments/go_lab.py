@@ -3,24 +3,24 @@
 from dataclasses import replace
 
 from raftkit.cluster.raft_group import RaftGroup
-from raftkit.model import BeyondCourse, Failure, Remark, Result
+from raftkit.model import BehaviourWarning, BeyondCourse, Failure, Result
 from raftkit.model.failure_kinds import is_beyond_course
 from raftkit.oracles import Record
 from raftkit.runner.instruments.instrument import Instrument
 from raftkit.runner.judging.judgement import Judgement
 from raftkit.runner.request import RunRequest
-from raftkit.runner.setup.go_lab import go_remarks, unless_unusable
+from raftkit.runner.setup.go_lab import unless_unusable, warnings_in_go
 from raftkit.runner.simulated_run import SimulatedRun
 from raftkit.suite import PARTS
 
 
 class GoLabInstrument(Instrument):
-    """Remarks on what ``go test`` would refuse or pass, and excuses a failure if the lab has another interface."""
+    """Warns of what ``go test`` would refuse or pass, and excuses a failure if the lab has another interface."""
 
     def __init__(self, request: RunRequest) -> None:
         self._request = request
         self._warnings: tuple[str, ...] = ()
-        self._remarks: tuple[Remark, ...] = ()
+        self._behaviour_warnings: tuple[BehaviourWarning, ...] = ()
 
     def listen(self, group: RaftGroup, record: Record) -> None:
         # By now the lab has been built, so the compiler has had the first word.
@@ -29,11 +29,11 @@ class GoLabInstrument(Instrument):
         request = self._request
         self._warnings = build_warnings(request.location, request.mode)
         if request.asks_go_test:
-            self._remarks = go_remarks(request.location, request.mode)
+            self._behaviour_warnings = warnings_in_go(request.location, request.mode)
 
     def on_begin(self, run: SimulatedRun) -> None:
-        for remark in self._remarks:
-            run.oracle_runner.step_remarks.add(remark)
+        for warning in self._behaviour_warnings:
+            run.oracle_runner.step_warnings.add(warning)
 
     def review(self, run: SimulatedRun, judgement: Judgement) -> Judgement:
         verdict, failure = judgement

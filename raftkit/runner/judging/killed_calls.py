@@ -1,12 +1,12 @@
 """Judges the calls that end a server: ``Kill`` itself, and the ``start`` that a test with slow places makes after it.
 
 The clients of the course's tests of churn can call a Raft that has just been killed. A lock that is never released
-hangs such a test, and is a bug in any design. An exception is only a remark: a library may say so that it has stopped.
+hangs such a test, and is a bug in any design. An exception is only a warning: a library may say so that it has stopped.
 """
 
 from collections.abc import Sequence
 
-from raftkit.model import Failure, Remark
+from raftkit.model import BehaviourWarning, Failure
 from raftkit.runner.judging.failures import with_threads
 from raftkit.worlds import AfterKillState
 
@@ -43,10 +43,10 @@ def stuck_start(remains: Sequence[AfterKillState]) -> Failure | None:
     return None
 
 
-def raising_starts(remains: Sequence[AfterKillState], now_ns: int) -> list[Remark]:
-    """Return a remark for each server whose call has raised."""
+def raising_starts(remains: Sequence[AfterKillState], now_ns: int) -> list[BehaviourWarning]:
+    """Return a warning for each server whose call has raised."""
     return [
-        Remark(
+        BehaviourWarning(
             kind="RaisesAfterKill",
             summary="start() fails if it is called after kill()",
             expected=_EXPECTED,

@@ -115,7 +115,7 @@ def _failure_after_kill(run: SimulatedRun) -> Failure | None:
         return failure
     if run.edition.allows_loops_after_kill:
         servers = [structs.replace(server, threads=[]) for server in servers]
-    for remark in raising_starts(servers, now_ns):
-        run.oracle_runner.step_remarks.add(remark)
+    for warning in raising_starts(servers, now_ns):
+        run.oracle_runner.step_warnings.add(warning)
     checks_memory = Ability.MEMORY_CHECK in run.request.location.language.can
     return stuck_start(servers) or run.oracle_runner.find_fault(servers, now_ns, checks_memory=checks_memory)

@@ -15,7 +15,7 @@ from raftkit.sessions.batch.plan.planner import has_extra_runs
 from raftkit.sessions.batch.plan.spec import BatchSpec, PlannedTest
 from raftkit.sessions.shown_build import shown_build
 from raftkit.support.text import sanitize_line
-from raftkit.worlds.go import go_test_remarks, limits_for, setting_notes
+from raftkit.worlds.go import go_test_warnings, limits_for, setting_notes
 from raftkit.worlds.sandbox import isolation_here
 
 
@@ -30,7 +30,7 @@ def build_program(package: Package, run: BatchSpec | Recipe, folder: Path) -> Go
         program = GoTestProgram(built, run.mode.clock, limits, run.mode.isolate, hidden=(str(package.root),))
         if _needs_oracles(run):
             program = with_tapped_twin(program, package, run.mode)
-        return replace(program, remarks=go_test_remarks(package.source(isolate=run.mode.isolate)))
+        return replace(program, remarks=go_test_warnings(package.source(isolate=run.mode.isolate)))
 
 
 def _needs_oracles(run: BatchSpec | Recipe) -> bool:

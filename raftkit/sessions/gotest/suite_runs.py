@@ -6,7 +6,7 @@ other ways, too. So a failure is a finding only if it needs the crashes.
 Such a finding is stored as a failure of the suite ``saves``.
 
 ``TestRefusedVotesChaos`` shows an election timer that restarts too often. Raft's safety does not depend on that, so the
-result is a remark. Only ``--fail-on-warnings`` makes it a finding.
+result is a warning. Only ``--fail-on-warnings`` makes it a finding.
 """
 
 import os
@@ -43,7 +43,7 @@ from raftkit.sessions.batch.workers.task import BatchTask, TaskOutcome
 from raftkit.support.paths import TRACE_FILE, relative_path
 
 _OF_STEP = "CheckFailed"
-"""The kind of the remark that a step of a suite makes."""
+"""The kind of the warning that a step of a suite makes."""
 _TIMER_RULE = "a server with an up-to-date log can win an election (Raft §5.2, Figure 2)"
 
 
@@ -85,7 +85,7 @@ class SuiteRuns:
         return CheckedRun(seed=seed, crash_test=test, broke=broke, blind_spot=reason, wall_seconds=seconds)
 
     def check_refused_votes(self, run: RefusedVotesRun, limits: Limits, mode: RunMode) -> CheckedRun:
-        """Return the remark of the scenario, or why it says nothing."""
+        """Return the warning of the scenario, or why it says nothing."""
         began = time.monotonic()
         record = CheckedRun(seed=run.seed, crash_test=REFUSED_VOTES)
         try:
@@ -102,16 +102,16 @@ class SuiteRuns:
             # An unfinished lab ends here, and so may one that relies on its own tester.
             return msgspec.structs.replace(record, blind_spot=f"{command} does not pass: {result.reason}")
 
-        # The oracles' remarks, as on the number of heartbeats, are not what this run is for.
-        remark = next((remark for remark in result.remarks if remark.kind == _OF_STEP), None)
-        if remark is None:
+        # The oracles' warnings, as on the number of heartbeats, are not what this run is for.
+        warning = next((warning for warning in result.remarks if warning.kind == _OF_STEP), None)
+        if warning is None:
             return record
         if request.mode.fail_on_remarks:
             broke = failure_signature(self._run(request), request.implementation)
             return msgspec.structs.replace(record, broke=broke)
         observed = f"in one of raftkit's own tests; repeat it with {command}"
-        remark = replace(remark, expected=_TIMER_RULE, observed=observed)
-        return msgspec.structs.replace(record, remark=remark)
+        warning = replace(warning, expected=_TIMER_RULE, observed=observed)
+        return msgspec.structs.replace(record, warning=warning)
 
     def make(self, task: BatchTask) -> TaskOutcome[BatchTask]:
         """Make the run of a finding, with its trace and its cause."""

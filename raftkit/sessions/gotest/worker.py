@@ -9,18 +9,18 @@ from pathlib import Path
 import msgspec
 
 from raftkit.contract import has_make
-from raftkit.model import Failure, Remark, Result, RunMode, Verdict
+from raftkit.model import BehaviourWarning, Failure, Result, RunMode, Verdict
 from raftkit.runner.child.client import never_cancel
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.deciding_run import SeedRuns
 from raftkit.runner.gotest.go_test_output import readable_output
 from raftkit.runner.gotest.history_pages import with_kept_names
+from raftkit.runner.gotest.lab_warnings import warnings_on
 from raftkit.runner.gotest.labs import raft_beside
 from raftkit.runner.gotest.notes import Note
 from raftkit.runner.gotest.process import GoTestProgram
 from raftkit.runner.gotest.purpose import GoTestPurpose
-from raftkit.runner.gotest.remarks import remarks_on
 from raftkit.runner.gotest.rule_checker import RuleChecker
 from raftkit.runner.gotest.single_run import GoTestRun, GoTestRunner
 from raftkit.runner.gotest.traceable import can_be_traced
@@ -100,13 +100,13 @@ class GoTestWorker:
     def _run(self, task: BatchTask) -> TaskOutcome[BatchTask]:
         with self.runs_of(task, task.seed, task.mode, task.purpose) as runs:
             run = runs.decide()
-            remarks = remarks_on(run.ended, run.output, self.program.remarks)
-            # The count of checks goes by the run before a remark has failed it.
+            behaviour_warnings = warnings_on(run.ended, run.output, self.program.behaviour_warnings)
+            # The count of checks goes by the run before a warning has failed it.
             is_checked = task.mode.checks_rules and (run.check is not None or run.failure is None)
-            if run.ending is None and remarks and task.mode.fail_on_remarks:
-                run = replace(run, ending=_failed_by(remarks[0]))
-                remarks = ()
-            result = self._result(task, run, remarks)
+            if run.ending is None and behaviour_warnings and task.mode.fail_on_remarks:
+                run = replace(run, ending=_failed_by(behaviour_warnings[0]))
+                behaviour_warnings = ()
+            result = self._result(task, run, behaviour_warnings)
             check = record_of_check(run, task.mode)
             if result.verdict.is_failure:  # its own report has the violations
                 check = msgspec.structs.replace(check, violations=())
@@ -122,7 +122,9 @@ class GoTestWorker:
             slow_agreement=_slow_agreement(run),
         )
 
-    def _result(self, task: BatchTask, run: GoTestRun, remarks: tuple[Remark, ...]) -> Result:
+    def _result(
+        self, task: BatchTask, run: GoTestRun, behaviour_warnings: tuple[BehaviourWarning, ...]
+    ) -> Result:
         assert task.test is not None
         test = task.test.id
         numbers = run.output.numbers
@@ -132,7 +134,7 @@ class GoTestWorker:
             title=run.output.title or test,
             seed=task.seed,
             verdict=Verdict.PASSED,
-            remarks=remarks,
+            remarks=behaviour_warnings,
             clock=task.mode.clock,
             lab_ns=run.ended.lab_ns,
             slow_ns=max(run.ended.lab_ns, 1) if run.is_harsh else 0,
@@ -190,13 +192,13 @@ def record_of_check(run: GoTestRun, mode: RunMode) -> CheckedRun:
     )
 
 
-def _failed_by(remark: Remark) -> Ending:
+def _failed_by(warning: BehaviourWarning) -> Ending:
     failure = Failure(
-        kind=remark.kind,
-        summary=remark.summary,
-        expected=remark.expected,
-        observed=remark.observed,
-        advice=remark.advice,
+        kind=warning.kind,
+        summary=warning.summary,
+        expected=warning.expected,
+        observed=warning.observed,
+        advice=warning.advice,
     )
     return Ending(Verdict.FAILED, failure)
 

@@ -32,7 +32,7 @@ from raftkit.runner.repeating.tested_source import (
     find_location,
     text_digest,
 )
-from raftkit.runner.request import GO_TEST_REMARKS, RunRequest
+from raftkit.runner.request import GO_TEST_WARNINGS, RunRequest
 from raftkit.sessions.saved.history import SavedRun
 from raftkit.support.paths import TRACE_FILE, impls_dir, relative_path
 from raftkit.support.run_names import current_folder, run_argument
@@ -134,7 +134,7 @@ def plan_replay(
         seed=recipe.seed,
         limits=recipe.limits,
         mode=replace(recipe.mode, isolate=recipe.mode.isolate and not no_isolate),
-        asks_go_test=kept.kind in GO_TEST_REMARKS,
+        asks_go_test=kept.kind in GO_TEST_WARNINGS,
     )
     return ReplayPlan(
         kept=kept, named=named, request=request, changes=changes, has_other_go=bool(other_go), package=package

@@ -1,6 +1,6 @@
 """Steps that look at the cluster and fail the test when it is not as it must be."""
 
-from raftkit.model import Quorum, Remark
+from raftkit.model import BehaviourWarning, Quorum
 from raftkit.suite._context import Context
 from raftkit.suite._field_types import Saved, TextSpec
 from raftkit.suite._fields import declared, saves, value
@@ -47,8 +47,8 @@ class CheckTerms(Step):
         term, least = context.group.check_terms(), context.number(self.at_least)
         edition = context.run_state.edition
         if (term, least) == (0, 1) and (edition.tester.allows_term_zero or edition.is_app):
-            context.run_state.on_remark(
-                Remark(
+            context.run_state.on_warning(
+                BehaviourWarning(
                     kind="LeaderInTermZero",
                     summary="the first leader has term 0",
                     expected="a term of at least 1 (Raft, Figure 2)",
@@ -256,7 +256,7 @@ class Warn(Step):
 
 
 @step("remark", traits=StepTrait.ONLY_CHECKS)
-class RemarkStep(Step):
+class BehaviourWarningStep(Step):
     """If a condition holds, warn about legal but poor behaviour. This fails the test only with `--fail-on-warnings`."""
 
     when: Expression = value(TRUTH, "The condition.")
@@ -265,8 +265,8 @@ class RemarkStep(Step):
 
     def run(self, context: Context) -> None:
         if context.truth(self.when):
-            context.run_state.on_remark(
-                Remark(
+            context.run_state.on_warning(
+                BehaviourWarning(
                     kind="CheckFailed",
                     summary=self.text,
                     expected="",

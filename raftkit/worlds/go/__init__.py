@@ -40,7 +40,7 @@ from raftkit.worlds.go._patched_stdlib import (
     patch_for_races,
     patch_virtual_time,
 )
-from raftkit.worlds.go._plain_go_test import go_test_remarks
+from raftkit.worlds.go._plain_go_test import go_test_warnings
 from raftkit.worlds.go._probes import ProbeSite, put_probes
 from raftkit.worlds.go._process import Delays, GoProcess, limits_for, runtime_settings
 from raftkit.worlds.go._reader import built_edition, go_reader
@@ -105,7 +105,7 @@ __all__ = [
     "forget_recorded_processes",
     "go_line",
     "go_reader",
-    "go_test_remarks",
+    "go_test_warnings",
     "godebug_lines",
     "inspect_module",
     "is_lab_data",

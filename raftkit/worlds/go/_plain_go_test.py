@@ -22,12 +22,12 @@ import msgspec
 
 from raftkit.course.go.text import head_of, needs_compiler, read_text, source_files
 from raftkit.errors import ContractError
-from raftkit.model import Clock, Remark
+from raftkit.model import BehaviourWarning, Clock
 from raftkit.worlds.go._build import run_build
 from raftkit.worlds.go._cache import own_source
 from raftkit.worlds.go._flags import NOT_OPTIMIZED, program_flags
 from raftkit.worlds.go._go_command import build_folder, build_settings, cache, locked, run_go
-from raftkit.worlds.go._go_test_remarks import read_vet_complaints, refusal_remark, vet_remark
+from raftkit.worlds.go._go_test_warnings import read_vet_complaints, refusal_warning, vet_warning
 from raftkit.worlds.go._gob_caches import share_gob_engines
 from raftkit.worlds.go._inputs import BuildInputs, build_from_one_source, name_for
 from raftkit.worlds.go._patched_stdlib import check_toolchain, patch_virtual_time
@@ -47,7 +47,7 @@ _NOT_THE_LABS_FAULT = re.compile(
 """Plain ``go test`` would download that module or that Go, and has neither a sandbox nor an overlay."""
 
 
-def go_test_remarks(source: GoSource) -> tuple[Remark, ...]:
+def go_test_warnings(source: GoSource) -> tuple[BehaviourWarning, ...]:
     """Return why ``go test`` would run no test of a package; usually nothing. The answer is kept until a save."""
     # In the sandbox, vet reads Go's library anew after each save, for ten seconds. Only gotest waits for that.
     vet = source.with_tests or not source.isolate
@@ -57,7 +57,7 @@ def go_test_remarks(source: GoSource) -> tuple[Remark, ...]:
         return ()
 
 
-def _kept_or_asked(source: GoSource, vet: bool, inputs: BuildInputs) -> tuple[Remark, ...]:
+def _kept_or_asked(source: GoSource, vet: bool, inputs: BuildInputs) -> tuple[BehaviourWarning, ...]:
     is_for_gotest, source = source.with_tests, replace(source, with_tests=True)
     inputs.add(source.inputs())
     toolchain = toolchain_for(source.root)
@@ -66,17 +66,17 @@ def _kept_or_asked(source: GoSource, vet: bool, inputs: BuildInputs) -> tuple[Re
     with locked(kept.with_suffix(".lock")):
         with suppress(OSError, ValueError, msgspec.DecodeError):
             os.utime(kept)
-            return msgspec.json.decode(kept.read_bytes(), type=tuple[Remark, ...])
+            return msgspec.json.decode(kept.read_bytes(), type=tuple[BehaviourWarning, ...])
         with build_folder() as folder:
             checks = toolchain.flags.get("vet", "") if vet else "off"
-            remarks = _ask(source.survey(folder, inputs), f"-vet={checks}", is_for_gotest)
+            behaviour_warnings = _ask(source.survey(folder, inputs), f"-vet={checks}", is_for_gotest)
         inputs.check()
-        kept.write_bytes(msgspec.json.encode(remarks))
-    return remarks
+        kept.write_bytes(msgspec.json.encode(behaviour_warnings))
+    return behaviour_warnings
 
 
-def _ask(survey: Survey, vet: str, is_for_gotest: bool) -> tuple[Remark, ...]:
-    remarks, compile_tests = [], partial(_compile, survey, is_for_gotest=is_for_gotest)
+def _ask(survey: Survey, vet: str, is_for_gotest: bool) -> tuple[BehaviourWarning, ...]:
+    behaviour_warnings, compile_tests = [], partial(_compile, survey, is_for_gotest=is_for_gotest)
     if _can_build_as_the_user(survey):
         if vet == "-vet=" and _is_cleared_by_vet(survey, is_for_gotest=is_for_gotest):
             return ()
@@ -84,16 +84,16 @@ def _ask(survey: Survey, vet: str, is_for_gotest: bool) -> tuple[Remark, ...]:
         if not (said := compile_tests(seen, [vet, *options], settings)):
             return ()
         if complaints := read_vet_complaints(said, survey.root):
-            return (vet_remark(complaints),)
+            return (vet_warning(complaints),)
         if not (_NOT_THE_LABS_FAULT.search(said) or _is_only_for_raftkit(survey, said)):
-            remarks.append(refusal_remark(said, survey.toolchain.version))
+            behaviour_warnings.append(refusal_warning(said, survey.toolchain.version))
     if vet == "-vet=off":
-        return tuple(remarks)
+        return tuple(behaviour_warnings)
     # Go has not come as far as vet. With raftkit's go.mod it may.
     seen, mod = survey.overlay(survey.folder)
     if complaints := read_vet_complaints(compile_tests(seen, [vet, "-modfile", str(mod)], {}), survey.root):
-        remarks.append(vet_remark(complaints))
-    return tuple(remarks)
+        behaviour_warnings.append(vet_warning(complaints))
+    return tuple(behaviour_warnings)
 
 
 def _can_build_as_the_user(survey: Survey) -> bool:

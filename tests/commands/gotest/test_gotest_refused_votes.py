@@ -37,8 +37,8 @@ def check_of(root, seed=1):
 
 def test_a_timer_that_a_refused_vote_restarts_gets_a_remark(restless_raft):
     done = run_raftkit(*HUNT, "--json", "report.json", cwd=restless_raft, timeout=600)
-    (remark,) = json.loads((restless_raft / "report.json").read_text())["remarks"]
-    assert "TestRefusedVotesChaos --impl " in remark["observed"]
+    (warning,) = json.loads((restless_raft / "report.json").read_text())["remarks"]
+    assert "TestRefusedVotesChaos --impl " in warning["observed"]
 
     assert done.returncode == 0, done.stdout
     assert "a candidate that could not win" in " ".join(done.stdout.split())
@@ -58,11 +58,11 @@ def test_with_fail_on_remarks_it_is_a_finding_that_repeats(restless_raft):
 def test_a_correct_lab_gets_no_remark():
     check = check_of(LAB / "src")
 
-    assert (check.remark, check.broke, check.blind_spot) == (None, None, "")
+    assert (check.warning, check.broke, check.blind_spot) == (None, None, "")
 
 
 def test_a_lab_that_raftkit_cannot_run_is_told_so(tmp_path):
     check = check_of(tmp_path)
 
-    assert (check.remark, check.broke) == (None, None)
+    assert (check.warning, check.broke) == (None, None)
     assert "cannot run this Raft" in check.blind_spot

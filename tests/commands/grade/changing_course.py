@@ -121,7 +121,7 @@ def grade(monkeypatch, out, pool, *, quiet=True):
         resume=(out / "asked.json").exists(),
         again=False,
         trust=True,
-        fail_on_remarks=False,
+        fail_on_warnings=False,
         quiet=quiet,
     )
     return session.run_grade(options)

@@ -78,7 +78,7 @@ class Desk:
             resume=(out / "asked.json").exists(),
             again=False,
             trust=True,
-            fail_on_remarks=False,
+            fail_on_warnings=False,
             quiet=True,
             **more,
         )

@@ -22,7 +22,7 @@ from raftkit.commands.zoo.columns import COLUMNS
 from raftkit.commands.zoo.matrix import KillMatrix, cell
 from raftkit.commands.zoo.mutants import Mutant
 from raftkit.commands.zoo.run_journal import MutantTestRun
-from raftkit.model import Remark, Result, Verdict
+from raftkit.model import BehaviourWarning, Result, Verdict
 from raftkit.report.ending import CommandEnding
 from raftkit.report.files.json_report import encode_test, json_report
 from raftkit.report.reported_result import ReportedResult
@@ -134,7 +134,9 @@ def _run() -> Any:
     report = json_report(
         implementation="x",
         seeds=[1],
-        ending=dataclasses.replace(CommandEnding.of([record.result]), go_test_refusal=example(Remark)),
+        ending=dataclasses.replace(
+            CommandEnding.of([record.result]), go_test_refusal=example(BehaviourWarning)
+        ),
         wall_seconds=1.0,
         results=[record.result],
         tests=[encode_test(record)],

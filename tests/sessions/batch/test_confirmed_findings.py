@@ -11,7 +11,7 @@ import msgspec
 import pytest
 from stress_fakes import asked, entry
 
-from raftkit.model import INVARIANT_VIOLATION, SECOND, Failure, Remark, Result, Verdict
+from raftkit.model import INVARIANT_VIOLATION, SECOND, BehaviourWarning, Failure, Result, Verdict
 from raftkit.model.evidence import Evidence
 from raftkit.report.files.github import finding_annotations
 from raftkit.runner.explaining.failure_signature import FailureSignature
@@ -143,9 +143,9 @@ def test_a_hunt_makes_fewer_checks_only_after_a_step_with_evidence():
     [("VetFinding", True, 1), ("GoTestRefuses", True, 1), ("PollingLoop", True, 0), ("VetFinding", False, 0)],
 )
 def test_gotest_fails_a_lab_that_go_test_would_refuse(tmp_path, kind, is_gotest, code):
-    remark = Remark(kind=kind, summary="the reason", expected="", observed="", advice="", at_ns=0)
+    warning = BehaviourWarning(kind=kind, summary="the reason", expected="", observed="", advice="", at_ns=0)
     progress = RunProgress(tmp_path, msgspec.structs.replace(asked(tests=1), is_gotest=is_gotest), jobs=1)
-    progress.add(entry(FIRST_SEED, remarks=(remark,)))
+    progress.add(entry(FIRST_SEED, behaviour_warnings=(warning,)))
     assert (progress.ending.exit_code, progress.ending.counts.passed) == (code, 1)
     assert ("go test would refuse the lab" in last_counts(progress)) is bool(code)
     assert sum("the reason" in text for text, _ in summary_lines(progress)) == 1

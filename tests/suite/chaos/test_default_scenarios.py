@@ -127,7 +127,7 @@ def test_a_timer_that_begins_anew_at_a_refused_vote_is_a_remark(tmp_path: Path, 
     """
     result = run("TestRefusedVotesChaos", variant(tmp_path, IMPLS / "reference/raft.py", code), tmp_path)
     assert result.verdict is Verdict.PASSED, result.reason
-    assert ["refuse one" in remark.advice for remark in result.remarks] == [True] * (when != "False")
+    assert ["refuse one" in warning.advice for warning in result.remarks] == [True] * (when != "False")
 
 
 @pytest.mark.slow

@@ -95,7 +95,7 @@ def test_other_timeouts_than_the_references_pass(tmp_path: Path, test, heartbeat
     (tmp_path / "raft.py").write_text((IMPLS / "reference/raft.py").read_text() + settings)
     result = run(SCENARIOS[test], str(tmp_path))
     assert result.verdict is Verdict.PASSED, result.reason
-    assert not any("lost heartbeat" in remark.summary for remark in result.remarks)
+    assert not any("lost heartbeat" in warning.summary for warning in result.remarks)
 
 
 @pytest.mark.parametrize(
@@ -145,7 +145,7 @@ def test_a_timeout_shorter_than_two_heartbeats_is_a_remark() -> None:
     """The lab's own tests accept it."""
     result = run(SCENARIOS["TestLostHeartbeatChaos"], "mutants/has_no_patience.py")
     assert result.verdict is Verdict.PASSED, result.reason
-    assert any("lost heartbeat" in remark.summary for remark in result.remarks)
+    assert any("lost heartbeat" in warning.summary for warning in result.remarks)
 
 
 @pytest.mark.parametrize("test", [name for name, test in SCENARIOS.items() if "chaos/figures" in test.suite])

@@ -94,8 +94,8 @@ def test_three_habits_are_named_and_traced(apart: bool, run: Run, careless: Path
     )
     (running,) = [text for text in result.warnings if text not in locks]
     assert running.startswith("goroutine ticker still runs after Kill(), in raft.go in ticker:")
-    (remark,) = result.remarks
-    assert (remark.kind, remark.summary.rpartition(" ")[2]) == ("EntriesKept", "Entries")
+    (warning,) = result.remarks
+    assert (warning.kind, warning.summary.rpartition(" ")[2]) == ("EntriesKept", "Entries")
     assert {"lock_over_call", "ran_on", "warned"} <= {each["event"] for each in trace_events(tmp_path)}
 
 
@@ -138,9 +138,9 @@ def test_an_old_log_in_another_field_is_a_remark(run: Run, tmp_path: Path) -> No
     )
     result = run(lab, "TestSnapshotBasic2D")
     assert result.verdict is Verdict.PASSED, result.failure
-    (remark,) = result.remarks
-    assert remark.kind == "EntriesKept"
-    assert "log entries in memory" in remark.summary
+    (warning,) = result.remarks
+    assert warning.kind == "EntriesKept"
+    assert "log entries in memory" in warning.summary
 
 
 @pytest.mark.nightly

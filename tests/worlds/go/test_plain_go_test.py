@@ -9,7 +9,7 @@ import pytest
 from raftkit_command import run_raftkit
 from variants import copy_lab, needs_go
 
-from raftkit.worlds.go import GoSource, find_toolchain, go_test_remarks
+from raftkit.worlds.go import GoSource, find_toolchain, go_test_warnings
 from raftkit.worlds.sandbox import isolation_here
 
 pytestmark = [needs_go, pytest.mark.slow]
@@ -29,20 +29,22 @@ IN_GOPATH = {
 
 
 @pytest.fixture
-def remarks_on(tmp_path, monkeypatch):
-    def remarks_on(files, stored="", *, isolate=False):
+def warnings_on(tmp_path, monkeypatch):
+    def warnings_on(files, stored="", *, isolate=False):
         root = tmp_path / "src"
         written = {root / name: text for name, text in (LAB | files | {"../env": stored}).items() if text}
         for path, text in written.items():
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(text)
         monkeypatch.setenv("GOENV", str(tmp_path / "env"))
-        remarks = go_test_remarks(GoSource(root / "raft", root, "lab", with_tests=False, isolate=isolate))
+        behaviour_warnings = go_test_warnings(
+            GoSource(root / "raft", root, "lab", with_tests=False, isolate=isolate)
+        )
         on_disk = {path: path.read_text() for path in tmp_path.rglob("*") if path.is_file()}
         assert on_disk == {path.resolve(): text for path, text in written.items()}
-        return remarks
+        return behaviour_warnings
 
-    return remarks_on
+    return warnings_on
 
 
 @pytest.mark.nightly
@@ -64,9 +66,9 @@ def remarks_on(tmp_path, monkeypatch):
         (IN_GOPATH, "", "go.mod file not found"),
     ],
 )
-def test_a_refusal_is_quoted(remarks_on, files, stored, words):
-    (remark,) = remarks_on(files, stored)
-    assert (remark.kind, words in remark.summary) == ("GoTestRefuses", True), remark.summary
+def test_a_refusal_is_quoted(warnings_on, files, stored, words):
+    (warning,) = warnings_on(files, stored)
+    assert (warning.kind, words in warning.summary) == ("GoTestRefuses", True), warning.summary
 
 
 @pytest.mark.nightly
@@ -94,8 +96,8 @@ def test_a_refusal_is_quoted(remarks_on, files, stored, words):
         ),
     ],
 )
-def test_no_refusal_is_made_up(remarks_on, files, stored):
-    assert remarks_on(files, stored) == ()
+def test_no_refusal_is_made_up(warnings_on, files, stored):
+    assert warnings_on(files, stored) == ()
 
 
 def test_a_sound_lab_is_not_compiled_a_second_time(tmp_path, monkeypatch):
@@ -105,11 +107,11 @@ def test_a_sound_lab_is_not_compiled_a_second_time(tmp_path, monkeypatch):
     )
     monkeypatch.delenv("GOFLAGS", raising=False)
     root = copy_lab(tmp_path) / "src"
-    assert go_test_remarks(GoSource(root / "raft", root, "6.824", with_tests=True, isolate=False)) == ()
+    assert go_test_warnings(GoSource(root / "raft", root, "6.824", with_tests=True, isolate=False)) == ()
 
 
 @pytest.mark.nightly
-def test_a_module_in_gos_cache_causes_no_refusal_and_hides_none(remarks_on, tmp_path_factory, monkeypatch):
+def test_a_module_in_gos_cache_causes_no_refusal_and_hides_none(warnings_on, tmp_path_factory, monkeypatch):
     """Like Porcupine. Go downloads it from a folder; without its archive, Go would download it again."""
     top = tmp_path_factory.mktemp("modules")
     (versions := top / "proxy/a.org/b/@v").mkdir(parents=True)
@@ -123,26 +125,26 @@ def test_a_module_in_gos_cache_causes_no_refusal_and_hides_none(remarks_on, tmp_
     monkeypatch.setenv("GOMODCACHE", str(top / "downloads"))
     subprocess.run([find_toolchain().go, "mod", "download", "-modcacherw", "a.org/b"], cwd=top, check=True)
     files = REQUIRES | {"go.sum": (top / "go.sum").read_text()}
-    assert remarks_on(files) == ()
+    assert warnings_on(files) == ()
     for isolate in {False, isolation_here().files}:
-        assert "min requires" in remarks_on(files | TOO_NEW, isolate=isolate)[0].summary
+        assert "min requires" in warnings_on(files | TOO_NEW, isolate=isolate)[0].summary
     shutil.rmtree(top / "downloads/cache")
-    assert remarks_on(files | {"raft/least.go": "package raft\n"}) == ()
+    assert warnings_on(files | {"raft/least.go": "package raft\n"}) == ()
 
 
 @pytest.mark.nightly
-def test_a_refusal_hides_no_finding_of_vet_and_ends_with_its_fix(remarks_on):
-    assert [each.kind for each in remarks_on(TOO_NEW | MISPRINTS)] == ["GoTestRefuses", "VetFinding"]
+def test_a_refusal_hides_no_finding_of_vet_and_ends_with_its_fix(warnings_on):
+    assert [each.kind for each in warnings_on(TOO_NEW | MISPRINTS)] == ["GoTestRefuses", "VetFinding"]
     raised = {"go.mod": "module lab\ngo 1.21\n"}
-    assert [each.kind for each in remarks_on(TOO_NEW | MISPRINTS | raised)] == ["VetFinding"]
+    assert [each.kind for each in warnings_on(TOO_NEW | MISPRINTS | raised)] == ["VetFinding"]
 
 
 @pytest.mark.skipif(not isolation_here().files, reason="no isolation")
-def test_go_quotes_no_file_outside_an_isolated_lab(remarks_on):
+def test_go_quotes_no_file_outside_an_isolated_lab(warnings_on):
     files = {"go.work": "go 1.22\nuse .\nuse ../private\n", "../private/go.mod": "secret\n"}
     files |= {"raft/raft_test.go": None}
-    assert "secret" in str(remarks_on(files))
-    assert "secret" not in str(remarks_on(files, isolate=True))
+    assert "secret" in str(warnings_on(files))
+    assert "secret" not in str(warnings_on(files, isolate=True))
 
 
 @pytest.mark.nightly

@@ -238,15 +238,19 @@ def test_a_call_returns_the_reply_or_nothing_after_its_timeout(run_lab: Callable
 
 @pytest.mark.slow
 @pytest.mark.parametrize("adapter", ["raft.py", "with_asyncio.py"])
-@pytest.mark.parametrize(("keeps_order", "remarks"), [(False, []), (True, []), (None, ["OrderAssumed"])])
-def test_a_follower_that_always_cuts_its_log_needs_order(run_lab, tmp_path, adapter, keeps_order, remarks):
+@pytest.mark.parametrize(
+    ("keeps_order", "behaviour_warnings"), [(False, []), (True, []), (None, ["OrderAssumed"])]
+)
+def test_a_follower_that_always_cuts_its_log_needs_order(
+    run_lab, tmp_path, adapter, keeps_order, behaviour_warnings
+):
     loop = "        for index, entry in enumerate(entries, before + 1):"
     cut = "        del self.log[before - self.base :]\n"
     file = changed_library(tmp_path, "stand_in.py", loop, cut + loop) / adapter
     file.write_text(file.read_text().replace("keeps_order = False", f"keeps_order = {keeps_order}"))
     result = run_lab(file, "TestUnreliableAgree2C")
     assert result.verdict.is_failure == (keeps_order is False), result.reason
-    assert [remark.kind for remark in result.remarks] == remarks
+    assert [warning.kind for warning in result.remarks] == behaviour_warnings
 
 
 @pytest.mark.slow

@@ -19,7 +19,7 @@ class RunConditions(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
         cpu_seconds: Limit on processor time.
         memory_bytes: Limit on memory.
         apart: Whether each server is in a process of its own.
-        fail_on_remarks: Whether a remark fails the run in which it is made.
+        fail_on_warnings: Whether a warning fails the run in which it is made.
     """
 
     python: str
@@ -28,7 +28,7 @@ class RunConditions(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
     memory_bytes: int = _USUAL.memory_bytes
     isolate: bool = True
     apart: bool = True
-    fail_on_remarks: bool = False
+    fail_on_warnings: bool = msgspec.field(default=False, name="fail_on_remarks")
 
     def change(
         self, now: "RunConditions", verdict: Verdict, kind: str, lab_ns: int, cpu_seconds: float
@@ -43,8 +43,8 @@ class RunConditions(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
             return f"under Python {self.python}"
         if (self.isolate, self.apart) != (now.isolate, now.apart):
             return "with another value of --trust or `apart`"
-        is_stricter = now.fail_on_remarks
-        if self.fail_on_remarks != is_stricter and (verdict is Verdict.PASSED) == is_stricter:
+        is_stricter = now.fail_on_warnings
+        if self.fail_on_warnings != is_stricter and (verdict is Verdict.PASSED) == is_stricter:
             return f"{'without' if is_stricter else 'with'} --fail-on-warnings"
         was_stopped = verdict is Verdict.TIMED_OUT or kind == MEMORY_LIMIT
         too_much = (
@@ -69,5 +69,5 @@ def run_conditions(limits: Limits, mode: RunMode) -> RunConditions:
         memory_bytes=limits.memory_bytes,
         isolate=mode.isolate,
         apart=mode.apart,
-        fail_on_remarks=mode.fail_on_remarks,
+        fail_on_warnings=mode.fail_on_remarks,
     )

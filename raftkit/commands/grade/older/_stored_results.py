@@ -104,7 +104,7 @@ def rubric_for(results: Sequence[StoredResults], rubric: Rubric, file: Path) -> 
 class RunOptions:
     """The options that can ask for other runs than the stored ones."""
 
-    fail_on_remarks: bool
+    fail_on_warnings: bool
     again: bool
     audit: Fraction
 
@@ -142,7 +142,7 @@ class StoredGrader:
             schedule=book.schedule,
             isolate=book.isolation != TRUSTED,
             apart=rubric.apart,
-            fail_on_remarks=options.fail_on_remarks,
+            fail_on_remarks=options.fail_on_warnings,
         )
         self._terms = run_conditions(rubric.limits, self._mode)
         self._require_same_tests()
@@ -258,7 +258,7 @@ class StoredGrader:
     def _require_no_repeat(self, line: JournalEntry, runs: KnownRuns) -> None:
         terms = self._terms_for(line)
         if self._has_same_rubric:  # then its limits differ at most by raftkit's defaults
-            terms = msgspec.structs.replace(line.terms, fail_on_remarks=terms.fail_on_remarks)
+            terms = msgspec.structs.replace(line.terms, fail_on_warnings=terms.fail_on_warnings)
         if line.test and (change := line.changed_terms(terms)):
             raise RunsNeeded(f"some runs were made {change}")
         if self._options.again and line.is_repeated(again=True):

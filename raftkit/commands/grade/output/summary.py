@@ -30,17 +30,17 @@ def student_line(grade: StudentGrade, width: int | None = None) -> Line:
         style = "yellow"
     elif grade.points == grade.max_points:
         style = "green"
-    return _with_remarks(name + points, _remarks(grade), width or ROW_WIDTH), style
+    return _with_behaviour_warnings(name + points, _behaviour_warnings(grade), width or ROW_WIDTH), style
 
 
-def _with_remarks(row: str, remarks: list[str], width: int) -> str:
-    """Only the first remark is cut. The others are left out if they do not fit."""
-    if not remarks:
+def _with_behaviour_warnings(row: str, behaviour_warnings: list[str], width: int) -> str:
+    """Only the first warning is cut. The others are left out if they do not fit."""
+    if not behaviour_warnings:
         return row
-    row = cells.cut(f"{row}  {remarks[0]}", max(width, cells.width(row) + 1))
-    for remark in remarks[1:]:
-        if cells.width(f"{row}  {remark}") <= width:
-            row += f"  {remark}"
+    row = cells.cut(f"{row}  {behaviour_warnings[0]}", max(width, cells.width(row) + 1))
+    for warning in behaviour_warnings[1:]:
+        if cells.width(f"{row}  {warning}") <= width:
+            row += f"  {warning}"
     return row
 
 
@@ -50,20 +50,20 @@ def _name(grade: StudentGrade) -> str:
     return sanitize_line(f"{grade.student} {number}" if number else grade.student)
 
 
-def _remarks(grade: StudentGrade) -> list[str]:
+def _behaviour_warnings(grade: StudentGrade) -> list[str]:
     if grade.decision:
         return [f"decided: {sanitize_line(grade.decision)}"]
     if grade.refused or grade.unreadable:
         return [sanitize_line(grade.why_refused or grade.unreadable)]
-    remarks = []
+    behaviour_warnings = []
     lost = [part for part in grade.parts if part.points != part.max_points]
     if lost:
-        remarks.append(", ".join(map(_part_points, lost)))
+        behaviour_warnings.append(", ".join(map(_part_points, lost)))
     if grade.inconclusive:
-        remarks.append(f"{pluralize(grade.inconclusive, 'test')} without a verdict")
+        behaviour_warnings.append(f"{pluralize(grade.inconclusive, 'test')} without a verdict")
     # Every complaint of the course's tests has the same kind, which says nothing.
     kinds = Counter(kind for test in grade.tests for kind in _kinds(test) if kind != "TestFailed")
-    return remarks + [f"{count} × {kind}" for kind, count in kinds.most_common(2)]
+    return behaviour_warnings + [f"{count} × {kind}" for kind, count in kinds.most_common(2)]
 
 
 def _part_points(part: PartGrade) -> str:

@@ -33,9 +33,9 @@ def planned_crash_test(name: str) -> PlannedTest:
 
 def crash_mode(of_batch: RunMode, test: str) -> RunMode:
     """Return their mode. A gotest batch's other options are meant for the lab's own tests."""
-    # That scenario ends with a remark, and not with a failure.
-    fail_on_remarks = of_batch.fail_on_remarks and test == REFUSED_VOTES
-    return RunMode(isolate=of_batch.isolate, fail_on_remarks=fail_on_remarks)
+    # That scenario ends with a warning, and not with a failure.
+    fail_on_warnings = of_batch.fail_on_remarks and test == REFUSED_VOTES
+    return RunMode(isolate=of_batch.isolate, fail_on_remarks=fail_on_warnings)
 
 
 def crash_limits(of_batch: Limits) -> Limits:

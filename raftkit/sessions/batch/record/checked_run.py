@@ -3,7 +3,7 @@
 
 import msgspec
 
-from raftkit.model import DroppedViolation, Remark
+from raftkit.model import BehaviourWarning, DroppedViolation
 from raftkit.model.harshness import Harshness
 from raftkit.runner.explaining.failure_signature import FailureSignature
 
@@ -26,7 +26,7 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         could_not_start: Whether an error of raftkit is that reason, and nothing was checked.
         turn: The row of ``extra_run_budget.py`` that has paid for it, and ``work`` how much.
         crash_test: The test of raftkit's own that it has run instead; see ``crash_tests.py``.
-        remark: The warning with which ``TestRefusedVotesChaos`` has ended, if any.
+        warning: The warning with which ``TestRefusedVotesChaos`` has ended, if any.
     """
 
     seed: int | None = None
@@ -42,7 +42,7 @@ class CheckedRun(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     suspicions: tuple[DroppedViolation, ...] = ()
     could_not_start: bool = False
     crash_test: str = ""
-    remark: Remark | None = None
+    warning: BehaviourWarning | None = msgspec.field(default=None, name="remark")
     turn: str = ""
     work: int = 0
     wall_seconds: float = 0.0

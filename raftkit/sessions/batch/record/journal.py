@@ -15,8 +15,8 @@ import msgspec
 from raftkit.model import (
     SECOND,
     TOTAL_LIMIT,
+    BehaviourWarning,
     NotJudged,
-    Remark,
     Result,
     SideFailure,
     Verdict,
@@ -46,7 +46,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         memory_mb: The size of the runner child after the run, in MiB.
         folder: The folder with its trace, below the run's; empty when none was kept.
         not_judged: What its oracles could not see.
-        remarks: What they noticed that does not fail the test.
+        behaviour_warnings: What they noticed that does not fail the test.
         is_excused: As in ``Result``, like ``inference``, ``side_failure``, ``app_variables`` and ``warnings``.
         checks: The extra runs that a gotest batch has made of its seed.
         first_run: In a gotest batch, what its later rounds are planned by.
@@ -67,7 +67,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     broke: FailureSignature | None = None
     folder: str = ""
     not_judged: tuple[NotJudged, ...] = ()
-    remarks: tuple[Remark, ...] = ()
+    behaviour_warnings: tuple[BehaviourWarning, ...] = msgspec.field(default=(), name="remarks")
     is_excused: bool = False
     inference: str = ""
     side_failure: SideFailure | None = None
@@ -100,7 +100,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     @property
     def skipped_checks(self) -> frozenset[str]:
         """The checks that were skipped in this run, or in one of its extra runs."""
-        names = skipped_checks_of(self.not_judged, self.remarks, self.warnings)
+        names = skipped_checks_of(self.not_judged, self.behaviour_warnings, self.warnings)
         if self.result is not None:
             # In gotest, the oracles first see a failure in the run that explains it, which updates only the result.
             names |= skipped_checks_of(self.result.not_judged)

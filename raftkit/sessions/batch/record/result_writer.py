@@ -65,7 +65,7 @@ def record_run(journal: Journal, spec: BatchSpec, outcome: TaskOutcome[BatchTask
         broke=outcome.broke or failure_signature(result, task.implementation),
         folder=os.path.basename(task.folder) if has_folder else "",
         not_judged=result.not_judged,
-        remarks=result.remarks,
+        behaviour_warnings=result.remarks,
         is_excused=result.is_excused,
         inference=result.inference,
         side_failure=result.side_failure,

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from raftkit.model import Verdict
-from raftkit.report.checks.remarks import RemarksTold
 from raftkit.report.checks.unchecked import UncheckedSummary
+from raftkit.report.checks.warning_summary import WarningSummary
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.sessions.batch.record.journal import Entry
 from raftkit.sessions.batch.tally.counts import RunCount
@@ -83,17 +83,17 @@ class Tally:
         self.recent_failures: deque[float] = deque(maxlen=RECENT)
         """When the latest failures came, on the caller's clock."""
         self.unjudged = UncheckedSummary()
-        self.remarks = RemarksTold()
+        self.behaviour_warnings = WarningSummary()
 
     def add(self, entry: Entry, now: float, *, is_pinned: bool = False) -> Group | None:
         """Count a run; return its group when something broke."""
         self.tests.setdefault(entry.test, RunCount()).add(entry, is_pinned=is_pinned)
         self.all.add(entry, is_pinned=is_pinned)
         self.unjudged.add(entry.not_judged)
-        self.remarks.add(entry.remarks)
+        self.behaviour_warnings.add(entry.behaviour_warnings)
         for check in entry.checks:
-            if check.remark is not None:
-                self.remarks.add_extra_run(check.remark)
+            if check.warning is not None:
+                self.behaviour_warnings.add_extra_run(check.warning)
         if entry.broke is None:
             return None
         if entry.has_failed:

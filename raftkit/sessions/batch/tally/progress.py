@@ -26,7 +26,7 @@ from raftkit.report.files.report_files import ReportFiles
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen.terminal import is_silenced
 from raftkit.runner.repeating.one_version import SourceChanged
-from raftkit.runner.request import GO_TEST_REMARKS
+from raftkit.runner.request import GO_TEST_WARNINGS
 from raftkit.sessions.batch.plan.extra_run_budget import LATER_GOTEST_WORK
 from raftkit.sessions.batch.plan.planner import Planner, has_extra_runs
 from raftkit.sessions.batch.plan.second_runs import EARLY_SEEDS, LATER_WORK
@@ -285,7 +285,9 @@ class RunProgress:
             lacks_tests=bool(self.tests_not_run or self.excused_tests),
             fails_on_finding=self.findings.fail_command,
             # The other commands run raftkit's own tests, and say nothing about the course's verdict.
-            go_test_refusal=self.tally.remarks.first_of(GO_TEST_REMARKS) if self.spec.is_gotest else None,
+            go_test_refusal=self.tally.behaviour_warnings.first_of(GO_TEST_WARNINGS)
+            if self.spec.is_gotest
+            else None,
             side_failure=reported_side_failure(side, named, self.spec.mode) if side else None,
             excused_parts=self._excused_parts.sentences(),
             troubles=(*self.troubles, *(f"error: {text}" for text in errors)),

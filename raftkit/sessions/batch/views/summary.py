@@ -202,10 +202,10 @@ def publish_batch(progress: RunProgress) -> None:
 
 
 def note_lines(progress: RunProgress) -> Iterator[Line]:
-    """Yield what the counts leave out: inconclusive runs, skipped checks, remarks, and a failure outside the tests."""
+    """Yield what the counts leave out: inconclusive runs, skipped checks, warnings, and a failure outside the tests."""
     tally, ending = progress.tally, progress.ending
-    remarks = tally.remarks.lines(ending.go_test_refusal)
-    for text in (*_inconclusive(progress), *tally.unjudged.lines(), *remarks, *ending.notes):
+    behaviour_warnings = tally.behaviour_warnings.lines(ending.go_test_refusal)
+    for text in (*_inconclusive(progress), *tally.unjudged.lines(), *behaviour_warnings, *ending.notes):
         yield text, "yellow"
     yield from _near_miss_lines(progress)
     if (left_out := len(tally.groups) - GROUPS_IN_SUMMARY) > 0:

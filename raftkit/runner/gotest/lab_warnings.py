@@ -6,24 +6,26 @@ to be put to sleep can be taken for that. Loops are not checked with ``--real``.
 
 from collections.abc import Sequence
 
-from raftkit.model import UNFINISHED_SEARCH, Remark
+from raftkit.model import UNFINISHED_SEARCH, BehaviourWarning
 from raftkit.runner.gotest.go_test_output import GoTestOutput
 from raftkit.runner.gotest.notes import Note
 from raftkit.runner.gotest.process import ProcessResult
 
 
-def remarks_on(ended: ProcessResult, output: GoTestOutput, on_lab: Sequence[Remark]) -> tuple[Remark, ...]:
-    """Return the remarks on a run. With ``--fail-on-warnings``, the first one is its failure."""
-    remarks = []
+def warnings_on(
+    ended: ProcessResult, output: GoTestOutput, on_lab: Sequence[BehaviourWarning]
+) -> tuple[BehaviourWarning, ...]:
+    """Return the warnings about a run. With ``--fail-on-warnings``, the first one is its failure."""
+    behaviour_warnings = []
     if (reason := ended.note(Note.UNFINISHED_SEARCH)) or output.search_gave_up:
-        remarks.append(_unfinished_search(reason, ended.lab_ns))
-    remarks += on_lab
-    remarks += [_polling_loop(place, ended.lab_ns) for place in ended.notes.get(Note.POLLING, ())]
-    return tuple(remarks)
+        behaviour_warnings.append(_unfinished_search(reason, ended.lab_ns))
+    behaviour_warnings += on_lab
+    behaviour_warnings += [_polling_loop(place, ended.lab_ns) for place in ended.notes.get(Note.POLLING, ())]
+    return tuple(behaviour_warnings)
 
 
-def _unfinished_search(reason: str, at_ns: int) -> Remark:
-    return Remark(
+def _unfinished_search(reason: str, at_ns: int) -> BehaviourWarning:
+    return BehaviourWarning(
         kind=UNFINISHED_SEARCH,
         summary="a search for linearizability did not finish, so that history was not checked",
         expected="the tester finds an order of the clients' operations that explains their results",
@@ -33,8 +35,8 @@ def _unfinished_search(reason: str, at_ns: int) -> Remark:
     )
 
 
-def _polling_loop(place: str, at_ns: int) -> Remark:
-    return Remark(
+def _polling_loop(place: str, at_ns: int) -> BehaviourWarning:
+    return BehaviourWarning(
         kind="PollingLoop",
         summary=f"the loop at {place} polls without sleeping, so go test may fail",
         expected="a goroutine that has nothing to do sleeps or blocks, so that others can run",

@@ -1,11 +1,11 @@
-"""Reads why ``go test -c`` has refused a lab, and words that as a remark. What Go says is untrusted."""
+"""Reads why ``go test -c`` has refused a lab, and words that as a warning. What Go says is untrusted."""
 
 import re
 from collections.abc import Sequence
 from os.path import isfile
 from pathlib import Path
 
-from raftkit.model import Remark
+from raftkit.model import BehaviourWarning
 from raftkit.support.text import pluralize, shorten
 from raftkit.worlds.go._refusals import compiler_errors
 from raftkit.worlds.go._toolchain import has_raised_go_line
@@ -34,7 +34,7 @@ def read_vet_complaints(said: str, root: Path) -> list[str]:
     ]
 
 
-def vet_remark(complaints: Sequence[str]) -> Remark:
+def vet_warning(complaints: Sequence[str]) -> BehaviourWarning:
     """Word the first complaint, and count the others."""
     (place, _, text), others = complaints[0].partition(": "), len(complaints) - 1
     more = (
@@ -42,7 +42,7 @@ def vet_remark(complaints: Sequence[str]) -> Remark:
         if others
         else ""
     )
-    return Remark(
+    return BehaviourWarning(
         kind="VetFinding",
         summary=f"go vet finds a mistake at {place}, so go test would fail",
         expected="go test runs some go vet checks first, and runs no tests if they fail",
@@ -52,11 +52,11 @@ def vet_remark(complaints: Sequence[str]) -> Remark:
     )
 
 
-def refusal_remark(said: str, version: str) -> Remark:
+def refusal_warning(said: str, version: str) -> BehaviourWarning:
     """Quote Go's first complaint. It stands in the summary, because a screen with failures shows no more."""
     # A complaint goes on in indented lines, or after a colon: `go: errors parsing go.mod:`.
     first = re.split(r"(?<!:)\n(?=\S)", compiler_errors(said).strip())[0]
-    return Remark(
+    return BehaviourWarning(
         kind="GoTestRefuses",
         summary=f"go test would refuse this lab: {shorten(' '.join(first.split()), LONGEST_QUOTE)}",
         expected="a lab that also builds without raftkit",

@@ -3,7 +3,7 @@
 import pytest
 
 from raftkit.model import SECOND, OracleSet, Verdict
-from raftkit.report.checks.remarks import RemarksTold
+from raftkit.report.checks.warning_summary import WarningSummary
 from raftkit.trace import Warned, read_trace
 
 HASTY = """
@@ -37,13 +37,13 @@ OTHERS = "elected, nothing_runs_after_kill"
 def test_a_remark_is_told_once_and_fails_nothing(run, tmp_path):
     """The test goes on to its end, and the trace says when it was noticed."""
     result = run("- sleep: 20s\n", HASTY, not_judged_by=OTHERS)
-    (remark,) = result.remarks
+    (warning,) = result.remarks
     assert result.verdict is Verdict.PASSED
     assert result.lab_ns >= 20 * SECOND
-    assert remark.kind == "TooManyHeartbeats"
-    assert 2 * SECOND <= remark.at_ns < 2.3 * SECOND
+    assert warning.kind == "TooManyHeartbeats"
+    assert 2 * SECOND <= warning.at_ns < 2.3 * SECOND
     warnings = [event for event in read_trace(tmp_path / "trace.jsonl") if type(event) is Warned]
-    assert warnings == [Warned(remark.at_ns, remark.summary)]
+    assert warnings == [Warned(warning.at_ns, warning.summary)]
 
 
 def test_a_remark_can_be_a_failure(run):
@@ -67,8 +67,12 @@ SLOW = "- let: {slow: 3}\n- remark: {when: slow > 2, text: three are slow}\n- sl
 def test_a_step_can_remark(run):
     """On what Raft allows; the steps behind it run."""
     result = run(SLOW, HASTY, not_judged_by=OTHERS)
-    (remark,) = result.remarks
-    assert (result.verdict, remark.summary, remark.observed) == (Verdict.PASSED, "three are slow", "slow = 3")
+    (warning,) = result.remarks
+    assert (result.verdict, warning.summary, warning.observed) == (
+        Verdict.PASSED,
+        "three are slow",
+        "slow = 3",
+    )
     assert result.lab_ns >= SECOND
 
 
@@ -76,8 +80,8 @@ def test_steps_that_remark_on_different_things_are_all_told(run):
     """Each once, though it is seen twice."""
     let, three, sleep = SLOW.splitlines(keepends=True)
     result = run(let + three + three.replace("three", "some") + three + sleep, HASTY, not_judged_by=OTHERS)
-    assert [remark.summary for remark in result.remarks] == ["three are slow", "some are slow"]
-    told = RemarksTold([result.remarks, result.remarks]).lines()
+    assert [warning.summary for warning in result.remarks] == ["three are slow", "some are slow"]
+    told = WarningSummary([result.remarks, result.remarks]).lines()
     assert [line for line in told if line.startswith("warning: ")] == [
         "warning: three are slow (in 2 of 2 runs)",
         "warning: some are slow (in 2 of 2 runs)",

@@ -1,22 +1,22 @@
-"""Remarks: what oracles say about habits that the lab's own tests let pass."""
+"""Warnings: what oracles say about habits that the lab's own tests let pass."""
 
 from collections.abc import Callable
 
-from raftkit.model import Remark
+from raftkit.model import BehaviourWarning
 from raftkit.trace import Event
 
 
-class Remarks:
+class WarningRecorder:
     """What an oracle says about habits that the lab's own tests let pass: the first time of each habit.
 
     Attributes:
-        made: The remarks, by habit.
-        listener: Called at once for each remark; what it raises ends the run.
+        made: The warnings, by habit.
+        listener: Called at once for each warning; what it raises ends the run.
     """
 
     def __init__(self) -> None:
-        self.made: dict[str, Remark] = {}
-        self.listener: Callable[[Remark], None] = lambda _: None
+        self.made: dict[str, BehaviourWarning] = {}
+        self.listener: Callable[[BehaviourWarning], None] = lambda _: None
 
     def make(
         self,
@@ -29,10 +29,10 @@ class Remarks:
         advice: str,
         term: int | None = None,
     ) -> None:
-        """Remark on something that an event shows."""
+        """Warn of something that an event shows."""
         if kind not in self.made:
             self.add(
-                Remark(
+                BehaviourWarning(
                     kind=kind,
                     summary=summary,
                     expected=expected,
@@ -43,8 +43,8 @@ class Remarks:
                 )
             )
 
-    def add(self, remark: Remark) -> None:
-        """Take a remark, unless there is one on the same habit."""
-        if remark.habit not in self.made:
-            self.made[remark.habit] = remark
-            self.listener(remark)
+    def add(self, warning: BehaviourWarning) -> None:
+        """Take a warning, unless there is one on the same habit."""
+        if warning.habit not in self.made:
+            self.made[warning.habit] = warning
+            self.listener(warning)

@@ -7,7 +7,7 @@ import pytest
 from packages import gotest, make_package, needs_go, results
 
 from raftkit.report.files.junit import junit_xml
-from raftkit.worlds.go._go_test_remarks import read_vet_complaints
+from raftkit.worlds.go._go_test_warnings import read_vet_complaints
 
 pytestmark = [needs_go, pytest.mark.slow]
 
@@ -44,8 +44,8 @@ def lab(tmp_path_factory):
 def test_only_a_students_loop_that_polls_for_long_gets_a_remark(lab):
     found = results(lab, *ONE_SEED)
     assert {test["verdict"] for test in found.values()} == {"passed"}
-    remarks = [(name, each) for name, test in found.items() for each in test.get("remarks", ())]
-    assert [(name, each["kind"], each["summary"].split()[3]) for name, each in remarks] == [
+    behaviour_warnings = [(name, each) for name, test in found.items() for each in test.get("remarks", ())]
+    assert [(name, each["kind"], each["summary"].split()[3]) for name, each in behaviour_warnings] == [
         ("TestPolls", "PollingLoop", "raft/loops.go:7"),
         ("TestOften", "PollingLoop", "raft/loops.go:8"),
     ]
@@ -72,10 +72,10 @@ def test_a_finding_of_the_checks_that_go_test_runs_fails_the_command_after_its_t
     assert (done.returncode, report["verdict"]) == (1, "failed")
     assert done.stdout.splitlines()[-1].startswith("FAIL  1 passed, 0 failed, go test would refuse the lab")
     (test,) = report["tests"]
-    (remark,) = test["remarks"]
-    assert (test["verdict"], remark["kind"]) == ("passed", "VetFinding")
-    assert " raft/debug.go:5," in remark["summary"]
-    assert remark["observed"].endswith("of wrong type string")
+    (warning,) = test["remarks"]
+    assert (test["verdict"], warning["kind"]) == ("passed", "VetFinding")
+    assert " raft/debug.go:5," in warning["summary"]
+    assert warning["observed"].endswith("of wrong type string")
     from_cache = results(tmp_path, *ONE_SEED, "--fail-on-warnings")["TestOne"]
     assert from_cache["failure"]["kind"] == "VetFinding"
 
