@@ -6,9 +6,9 @@ Slowness ends at ``heal``, or after 10 s, and its time counts for no limit.
 from raftkit.cluster._server_state import ServerRecord
 from raftkit.cluster._simulation import Simulation
 from raftkit.model import SECOND
-from raftkit.model.slow_places import SLOWNESS, LastPause
+from raftkit.model.injected_pauses import SLOWNESS, LastPause
 from raftkit.trace import FaultBegan, FaultEnded, Held, Trace
-from raftkit.worlds.messages import HeldAtPlace, SetSlowPlaces
+from raftkit.worlds.messages import HeldAtPlace, SetInjectedPauses
 
 FAULT = 0
 """Other faults count from 1. Their numbers name their random streams, which slowness must not change."""
@@ -17,7 +17,7 @@ LONGEST_NS = 10 * SECOND
 
 
 class Slowness:
-    """The slow places of one run.
+    """The injected pauses of one run.
 
     Attributes:
         is_on: Whether the fault has begun, and has not ended.
@@ -63,7 +63,7 @@ class Slowness:
     def include(self, machine: int) -> None:
         """Let a restarted server be slow, too. Its constructor was not: a fault's end waits for that."""
         if self._seed is not None:
-            self._simulation.world.send(SetSlowPlaces(machine, self._seed, self._last, self._holds_calls))
+            self._simulation.world.send(SetInjectedPauses(machine, self._seed, self._last, self._holds_calls))
 
     def end(self) -> None:
         """Begin no further pause, and wait until all have ended."""
@@ -83,7 +83,9 @@ class Slowness:
     def _tell_all(self) -> None:
         for number, machine in enumerate(self._machines):
             if machine.alive:
-                self._simulation.world.send(SetSlowPlaces(number, self._seed, self._last, self._holds_calls))
+                self._simulation.world.send(
+                    SetInjectedPauses(number, self._seed, self._last, self._holds_calls)
+                )
 
     def _on_held(self, output: HeldAtPlace) -> None:
         if not self.is_on or not self._machines[output.server].is_current(output.incarnation):

@@ -27,7 +27,7 @@ class Ability(Flag):
     RACES = auto()
     RECORDING = auto()
     REAL_CLOCK = auto()
-    SLOW_PLACES = auto()
+    INJECTED_PAUSES = auto()
     SHARED_PROCESS = auto()  # run all servers of a test in one process
     MEMORY_CHECK = auto()  # fail a test if discarded entries stay in memory; otherwise that is a warning
 
@@ -78,7 +78,7 @@ PYTHON = Language(
     | Ability.RACES
     | Ability.RECORDING
     | Ability.SHARED_PROCESS
-    | Ability.SLOW_PLACES
+    | Ability.INJECTED_PAUSES
     | Ability.MEMORY_CHECK,
     sources=lambda file, root: list(dict.fromkeys([file, *python_files(root)]))[:MOST_FILES],
     suffixes=(".py",),
@@ -91,7 +91,7 @@ GO = Language(
     | Ability.RECORDING
     | Ability.REAL_CLOCK
     | Ability.SHARED_PROCESS
-    | Ability.SLOW_PLACES,
+    | Ability.INJECTED_PAUSES,
     sources=go_files,
     suffixes=(*BUILT, "go.mod"),
     is_package=True,

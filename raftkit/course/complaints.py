@@ -11,7 +11,7 @@ UNKNOWN = "CheckFailed"
 
 
 class Proof(Enum):
-    """What a complaint proves about a run with slow places."""
+    """What a complaint proves about a run with injected pauses."""
 
     BUG = auto()
     """The tester has seen a wrong value, which no slowness can bring about."""

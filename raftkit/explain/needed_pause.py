@@ -1,4 +1,4 @@
-"""Finds the pause at a slow place that a failure needs, by repeating the run with fewer pauses.
+"""Finds the injected pause that a failure needs, by repeating the run with fewer pauses.
 
 Leaving out an early pause changes all that follows, so that a rare failure vanishes whether or not it needed the pause.
 Therefore each repeat is the failed run up to one pause, and has none after it. Such repeats differ only in the length
@@ -15,7 +15,7 @@ from raftkit.explain.instrumented.states import ServerState, read_states
 from raftkit.explain.wording import held_text
 from raftkit.model import MS, CodeBasis, CodeMoment, Failure, Result, machine_name, seconds
 from raftkit.model.failure_kinds import Trait, has_trait
-from raftkit.model.slow_places import LastPause, NeededPause, PlaceKind
+from raftkit.model.injected_pauses import LastPause, NeededPause, PlaceKind
 from raftkit.support.text import pluralize, sanitize_line, shorten
 from raftkit.trace import Applied, Event, Held, Persisted, RpcReplied, ServerCrashed, read_trace
 from raftkit.trace.log_lines import count_events

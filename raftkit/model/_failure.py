@@ -6,7 +6,7 @@ from enum import StrEnum
 from raftkit.model._explanation import Blame, Code, Explanation, FieldFact
 from raftkit.model._time import seconds
 from raftkit.model.evidence import NO_EVIDENCE, Evidence
-from raftkit.model.slow_places import NeededPause
+from raftkit.model.injected_pauses import NeededPause
 
 CHECK_NOT_STARTED = "an internal error kept a checked run from starting"
 """The beginning of the reason why a run was not checked."""
@@ -64,7 +64,7 @@ class Failure:
         watch_note: Why the instrumented run has shown less than usual, as a sentence; mostly empty.
         fields: The last changes of the fields that bear on it, if it has been rerun instrumented.
         blame: Raft or the service, if the implementation is a key/value service.
-        pause: The pause at a slow place that it needs, if repeats have shown one.
+        pause: The injected pause that it needs, if repeats have shown one.
         crash: The same for a crash after a save, as a sentence.
         last_output: The last lines that were printed before a crash or an exit.
         witness: What has confirmed a suspicion about a log, a save or a leader, as a sentence; mostly empty.

@@ -10,8 +10,8 @@ from raftkit.model._failure import TOTAL_LIMIT, BehaviourWarning, Failure
 from raftkit.model._optional_parts import INFERRED
 from raftkit.model._run_mode import Clock
 from raftkit.model._time import SECOND
+from raftkit.model.injected_pauses import INCONCLUSIVE
 from raftkit.model.log_levels import LogLevel
-from raftkit.model.slow_places import INCONCLUSIVE
 
 
 class Verdict(StrEnum):
@@ -109,8 +109,9 @@ class Result:
         warnings: What oracles noticed that does not fail the test, once for each kind.
         clock: By which it ran. By the real one ``lab_ns`` is real time, and its seed does not repeat it.
         drawn: The dimensions that the seed has drawn, if the test has any.
-        slow_ns: The part of ``lab_ns`` that had slow places, and so counts for no limit.
-        unpaused_ns: In ``gotest --harsh``, the time of the same seed without slow places. The total limit counts it.
+        slow_ns: The part of ``lab_ns`` that had injected pauses, and so counts for no limit.
+        unpaused_ns: In ``gotest --harsh``, the time of the same seed without injected pauses. The total limit counts
+            it.
         app_variables: Of an app, the variables that were read as its state.
         side_failure: It fails the command, but not this test: that would cost points for unusual names.
     """
@@ -157,7 +158,7 @@ class Result:
 
     @property
     def is_excused(self) -> bool:
-        """Whether the test has failed in a way that the slow places of ``gotest --harsh`` can excuse."""
+        """Whether the test has failed in a way that the injected pauses of ``gotest --harsh`` can excuse."""
         return self.failure is not None and self.failure.kind == INCONCLUSIVE
 
     @property

@@ -18,7 +18,7 @@ class Trait(Flag):
     BROKEN_CODE = auto()
     """The code breaks its contract or a limit in any run. It counts under ``judged_by: safety``, too."""
     AT_ANY_PACE = auto()
-    """It is none of these two, but slow places do not excuse it either."""
+    """It is none of these two, but injected pauses do not excuse it either."""
     IN_MESSAGES = auto()
     """It depends on what the fields of messages mean, so it lists the meanings that raftkit has learned."""
     BY_STEP = auto()

@@ -83,7 +83,7 @@ class Counts:
 
     Attributes:
         inconclusive: Vacuous runs, and errors of raftkit or of the machine.
-        excused: Failures that the slow places of ``gotest --harsh`` can excuse.
+        excused: Failures that the injected pauses of ``gotest --harsh`` can excuse.
         over_limit: Runs behind the one in which their seed reached the total limit.
         missing: Runs without a result, because the command has ended early.
     """

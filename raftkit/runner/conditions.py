@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from enum import StrEnum
 
-from raftkit.model.slow_places import LastPause
+from raftkit.model.injected_pauses import LastPause
 
 
 class PauseChoice(StrEnum):

@@ -115,7 +115,7 @@ def mode_options(mode: RunMode) -> list[str]:
         "--replace-persister": mode.replace_persister,
         "--race": mode.race,
         "--calm": mode.calm,
-        "--harsh": mode.condition is Harshness.SLOW_PLACES,
+        "--harsh": mode.condition is Harshness.INJECTED_PAUSES,
         f"--condition={mode.named_condition}": mode.named_condition is not None,
         f"--clock={mode.clock.value}": mode.clock is not Clock.VIRTUAL,
         f"--clock-factor={mode.clock_factor}": mode.clock_factor != 1,

@@ -27,7 +27,7 @@ def upgrade_mode(stored: Any, tests: Any) -> Any:
     mode = {"schedule": 1} | stored  # the first version of the simulator had no number
     # Up to 1.7.0, this key had the name of a condition, or true for the first one that there was.
     if harsh := mode.pop("harsh", False):
-        mode["condition"] = Harshness.SLOW_PLACES.value if harsh is True else harsh
+        mode["condition"] = Harshness.INJECTED_PAUSES.value if harsh is True else harsh
     # Up to 1.7.0, "kill" was the default. Today it is an option, which only the tests of the suite `disk` need.
     is_old = mode["schedule"] in range(_LAST_SIMULATOR_OF_1_7 + 1)
     if is_old and mode.get("disk") == "kill" and not _DISK_TEST.search(str(tests)):

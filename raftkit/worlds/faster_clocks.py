@@ -19,7 +19,7 @@ from raftkit.worlds.messages import (
     LogLine,
     ServerRaised,
     SetClock,
-    SetSlowPlaces,
+    SetInjectedPauses,
     StuckThread,
     ToHarness,
     ToWorld,
@@ -38,7 +38,7 @@ class FasterClocks:
         """Take a message; it takes effect when the world next runs."""
         if isinstance(message, CreateServer | SetClock):
             message = structs.replace(message, ahead_ns=message.ahead_ns * self.factor)
-        elif isinstance(message, SetSlowPlaces) and (last := message.last):
+        elif isinstance(message, SetInjectedPauses) and (last := message.last):
             last = last._replace(
                 at_ns=last.at_ns * self.factor, others_until_ns=last.others_until_ns * self.factor
             )

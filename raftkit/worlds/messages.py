@@ -21,7 +21,7 @@ from raftkit.course.testers import OWN_TESTER, Tester
 from raftkit.model import OptionalParts, seconds
 from raftkit.model.evidence import RaisedException
 from raftkit.model.files import FileChange, FolderImage
-from raftkit.model.slow_places import LastPause, PlaceKind
+from raftkit.model.injected_pauses import LastPause, PlaceKind
 from raftkit.simulator import DrawPlaces
 
 
@@ -149,8 +149,8 @@ class StallService(_Message, frozen=True, tag="StallService", gc=False):
     is_stalled: bool
 
 
-class SetSlowPlaces(_Message, frozen=True, tag="SetSlowPlaces", gc=False):
-    """Hold the machine's threads at the slow places that follow from ``seed``; without one, begin no further pause.
+class SetInjectedPauses(_Message, frozen=True, tag="SetSlowPlaces", gc=False):
+    """Hold the machine's threads at the pause sites that follow from ``seed``; without one, begin no further pause.
 
     HeldAtPlace reports each pause. A new incarnation cancels it. All fields but ``server`` are the same for all
     machines. With ``holds_calls``, some calls are also held before their arguments are encoded.
@@ -574,7 +574,7 @@ class LockHeld(_Message, frozen=True, tag="LockHeld", gc=False):
 
 
 class HeldAtPlace(_Message, frozen=True, tag="HeldAtPlace", gc=False):
-    """A pause at a slow place begins. ``site`` has its line and those of its callers: ``raft.go:31/raft.go:88``."""
+    """An injected pause begins. ``site`` has its line and those of its callers: ``raft.go:31/raft.go:88``."""
 
     server: int
     incarnation: int
@@ -689,7 +689,7 @@ ToWorld = (
     | FailSave
     | FailReads
     | StallService
-    | SetSlowPlaces
+    | SetInjectedPauses
     | Start
     | GetState
     | Snapshot

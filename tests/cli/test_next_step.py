@@ -139,16 +139,22 @@ def test_the_steps_after_stress_form_a_chain(part: str, last_step: str) -> None:
         (["3A"], "raft", 100, USUAL_MODE, "gotest 3A --impl lab --race"),
         ([], "raft", 1, RunMode(race=True), "gotest --impl lab --harsh -n 100"),
         (["3A"], "raft", 1, RunMode(race=True), "gotest 3A --impl lab --harsh -n 100"),
-        ([], "raft", 100, RunMode(condition=Harshness.SLOW_PLACES), "test --impl lab"),
-        (["3A"], "raft", 100, RunMode(condition=Harshness.SLOW_PLACES), "test 3A --impl lab"),
+        ([], "raft", 100, RunMode(condition=Harshness.INJECTED_PAUSES), "test --impl lab"),
+        (["3A"], "raft", 100, RunMode(condition=Harshness.INJECTED_PAUSES), "test 3A --impl lab"),
         (
             ["raft", "Mine"],
             "raft",
             100,
-            RunMode(condition=Harshness.SLOW_PLACES),
+            RunMode(condition=Harshness.INJECTED_PAUSES),
             "gotest Mine --impl lab --harsh -n 1000",
         ),
-        ([], "labrpc", 100, RunMode(condition=Harshness.SLOW_PLACES), "gotest --impl lab --harsh -n 1000"),
+        (
+            [],
+            "labrpc",
+            100,
+            RunMode(condition=Harshness.INJECTED_PAUSES),
+            "gotest --impl lab --harsh -n 1000",
+        ),
     ],
 )
 def test_after_gotest(names: list[str], folder: str, runs: int, mode: RunMode, command: str) -> None:

@@ -65,7 +65,7 @@ def test_a_missing_c_compiler_is_reported_before_anything_is_built(run_lab, tmp_
 def test_the_race_detector_and_the_real_clock_have_a_first_build_of_their_own():
     modes = [
         RunMode(),
-        RunMode(condition=Harshness.SLOW_PLACES),
+        RunMode(condition=Harshness.INJECTED_PAUSES),
         RunMode(race=True),
         RunMode(clock=Clock.REAL),
     ]

@@ -27,7 +27,7 @@ STORED_MODES = [
     pytest.param({"mode": {"schedule": 4, "harsh": False}}, RunMode(schedule=4), id="not-harsh"),
     pytest.param(
         {"mode": {"schedule": 4, "harsh": True}},
-        RunMode(schedule=4, condition=Harshness.SLOW_PLACES),
+        RunMode(schedule=4, condition=Harshness.INJECTED_PAUSES),
         id="harsh",
     ),
     pytest.param(

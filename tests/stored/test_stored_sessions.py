@@ -74,7 +74,7 @@ def test_an_old_list_of_failures_gets_todays_mode_and_command(tmp_path, monkeypa
     }
     store_open_failures(tmp_path, entry)
     (repeat,) = find_repeats("gotest")
-    assert (repeat.mode.schedule, repeat.mode.condition) == (4, Harshness.SLOW_PLACES)
+    assert (repeat.mode.schedule, repeat.mode.condition) == (4, Harshness.INJECTED_PAUSES)
     assert repeat.whole == "raftkit gotest --harsh --fail-on-warnings"
 
 

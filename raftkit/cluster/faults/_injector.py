@@ -12,7 +12,7 @@ from raftkit.cluster.faults._fault import End, Fault
 from raftkit.cluster.faults._rare_events import Kind, RareEvents
 from raftkit.cluster.network import Link
 from raftkit.model import MS
-from raftkit.model.slow_places import SLOWNESS
+from raftkit.model.injected_pauses import SLOWNESS
 from raftkit.simulator import random_stream
 from raftkit.trace import FaultBegan, FaultBit, FaultEnded
 

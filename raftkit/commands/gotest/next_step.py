@@ -39,7 +39,9 @@ def next_step(options: BatchOptions, package: Package, spec: BatchSpec) -> str:
         if races:
             return races[0]
     if not mode.condition:
-        harsh = replace(mode, condition=Harshness.SLOW_PLACES, race=False, calm=False, clock=Clock.VIRTUAL)
+        harsh = replace(
+            mode, condition=Harshness.INJECTED_PAUSES, race=False, calm=False, clock=Clock.VIRTUAL
+        )
         return again("inject pauses", harsh, MANY_RUNS)
     # Who has chosen some tests may not have written the other parts yet.
     parts = list(dict.fromkeys(test.part for test in spec.tests)) if chosen else []

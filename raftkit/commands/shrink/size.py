@@ -44,7 +44,7 @@ def has_delays(tree: Tree) -> bool:
 
 
 def faults_of(tree: Tree) -> int:
-    """How many background faults the test has; its slow places count as one."""
+    """How many background faults the test has; its injected pauses count as one."""
     test = the_test(tree)
     return len(test.get("background", ())) + BOOLEANS.get(str(test.get("slow_places")), False)
 

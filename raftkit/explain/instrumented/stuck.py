@@ -20,7 +20,7 @@ from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.trace import Held, RpcDelivered, RpcSent
 
 STUCK_NS = SECOND
-"""A run may end in the middle of any wait. In a run with slow places, its longest pause is added."""
+"""A run may end in the middle of any wait. In a run with injected pauses, its longest pause is added."""
 MOST_CHAINS = 2
 _OF_CONTRACT = "^(start|getstate|snapshot|condinstallsnapshot|kill|make|readindex)$"
 

@@ -9,8 +9,8 @@ from raftkit.explain.value_text import format_value, pairs
 from raftkit.explain.wording._sentence import Sentence, safe
 from raftkit.linearizability import without_padding
 from raftkit.model import MS, NEEDS
+from raftkit.model.injected_pauses import PlaceKind
 from raftkit.model.log_topics import PRINTED
-from raftkit.model.slow_places import PlaceKind
 from raftkit.support.text import short_repr
 from raftkit.trace import (
     Applied,

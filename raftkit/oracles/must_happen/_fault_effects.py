@@ -1,6 +1,6 @@
 """Whether every nemesis has bitten: a fault that never had an effect has tested nothing."""
 
-from raftkit.model.slow_places import SLOWNESS
+from raftkit.model.injected_pauses import SLOWNESS
 from raftkit.oracles.shared.by_kind import TakesByKind
 from raftkit.trace import FaultBegan, FaultBit
 

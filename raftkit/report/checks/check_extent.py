@@ -16,11 +16,11 @@ class CheckExtent:
 
     Attributes:
         runs: Those in which an invariant or the oracles have judged something.
-        with_slow_places: Those of them that had slow places.
+        with_slow_places: Those of them that had injected pauses.
         in_part: Those of them in which something had to be left out.
         with_fields: Those of them that an invariant has judged.
         only_messages: Those of them that only the oracles have judged.
-        only_tester: Extra runs with slow places that only the lab's tester has judged.
+        only_tester: Extra runs with injected pauses that only the lab's tester has judged.
         with_held_calls: Extra runs in which calls were held, and which only the lab's tester has judged.
         with_slow_messages: The same for slower messages.
         rules: How many invariants there are.
@@ -130,7 +130,7 @@ class CheckExtent:
     def _short_counts(self) -> str:
         """Return ``injected pauses 78, delayed RPCs 11, slower messages 9, crash tests 1``."""
         runs_by_condition = {
-            Harshness.SLOW_PLACES: self.with_slow_places + self.only_tester,
+            Harshness.INJECTED_PAUSES: self.with_slow_places + self.only_tester,
             Harshness.HELD_CALLS: self.with_held_calls,
             Harshness.SLOW_MESSAGES: self.with_slow_messages,
         }

@@ -46,8 +46,8 @@ class ReportedFinding:
         return finding_word(self.is_confirmed)
 
     @property
-    def has_slow_places(self) -> bool:
-        return self.condition in (Harshness.SLOW_PLACES, Harshness.CRASHES)
+    def has_injected_pauses(self) -> bool:
+        return self.condition in (Harshness.INJECTED_PAUSES, Harshness.CRASHES)
 
     @property
     def needs_crash(self) -> bool:

@@ -39,7 +39,8 @@ def finding_reason(finding: ReportedFinding) -> str:
     # After Ctrl-C, a finding may have only its kind and its summary.
     is_broken_rule = failure.kind == INVARIANT_VIOLATION or failure.any_evidence.rule_broken_ns is not None
     if not (is_broken_rule or finding.is_from_suite) and not (failure.code and failure.code.headline):
-        # Slow places excuse a run that is only late. So one that reaches the limit and counts was proved to be stuck.
+        # Injected pauses excuse a run that is only late. So one that reaches the limit and counts was proved to be
+        # stuck.
         is_stuck = finding.condition is not None and failure.kind == "TestLimitExceeded"
         what = "an extra run got stuck" if is_stuck else f"an extra run failed: {what}"
     place = short_place(failure)
@@ -197,14 +198,14 @@ def finding_listing(finding: ReportedFinding) -> dict[str, Any]:
         "folder": finding.folder,
         "count": finding.count,
         "among": finding.among,
-        "slow_places": finding.has_slow_places,
+        "slow_places": finding.has_injected_pauses,
         **_condition_json(finding),
     }
 
 
 def _condition_json(finding: ReportedFinding) -> dict[str, str]:
     """Name a harsh condition that is not the usual one."""
-    if finding.condition in (None, Harshness.SLOW_PLACES):
+    if finding.condition in (None, Harshness.INJECTED_PAUSES):
         return {}
     return {"condition": str(finding.condition)}
 
@@ -232,7 +233,7 @@ def findings_json(checks: CheckSummary) -> dict[str, Any]:
                 "among": each.among,
                 "test": each.record.result.id,
                 "seed": each.record.result.seed,
-                "slow_places": each.has_slow_places,
+                "slow_places": each.has_injected_pauses,
                 **_condition_json(each),
                 "folder": each.record.folder,
                 **report_json(each.record, "error" if each.is_confirmed else "warning"),

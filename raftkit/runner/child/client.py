@@ -302,7 +302,7 @@ class RunnerClient:
         If that takes more than ``seconds`` of processor time, or is cancelled, the failure says that this is
         deferred. If it fails in any other way, the failure says why it has no line. For a key/value service, further
         runs first decide whether its Raft is to blame, and so which is recorded. Last come the repeats that look for
-        the crash, or the pause at a slow place, which the failure needs.
+        the crash, or the injected pause, which the failure needs.
         """
         run_info = RunInfo(part=result.part, title=result.title, servers=result.servers)
         run_again = partial(self.run, run_info=run_info)

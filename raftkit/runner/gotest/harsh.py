@@ -15,7 +15,7 @@ from raftkit.course.complaints import is_wrong_at_any_pace
 from raftkit.course.go.course_files import is_course_file
 from raftkit.model import Failure, Verdict
 from raftkit.model.harshness import Harshness
-from raftkit.model.slow_places import INCONCLUSIVE
+from raftkit.model.injected_pauses import INCONCLUSIVE
 from raftkit.runner.explaining.safety_violations import is_runtime_panic
 from raftkit.runner.gotest.go_test_output import GoTestOutput
 from raftkit.runner.gotest.goroutines import read_stacks
@@ -35,7 +35,7 @@ def excused(failure: Failure, cause: Harshness) -> Ending:
 
 
 def proves_bug(
-    failure: Failure, output: GoTestOutput, root: Path, condition: Harshness = Harshness.SLOW_PLACES
+    failure: Failure, output: GoTestOutput, root: Path, condition: Harshness = Harshness.INJECTED_PAUSES
 ) -> bool:
     """Whether no correct lab fails like this under a harsh condition."""
     match failure.kind:

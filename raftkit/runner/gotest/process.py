@@ -15,7 +15,7 @@ from raftkit.course.go.course_files import DAEMONS
 from raftkit.course.go.text import TEST_DATA
 from raftkit.model import SECOND, BehaviourWarning, Clock, Limits
 from raftkit.model.harshness import Harshness
-from raftkit.model.slow_places import LastPause
+from raftkit.model.injected_pauses import LastPause
 from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.runner.child.watchdog import SharedWatchdog
 from raftkit.runner.gotest.build import BuiltProgram

@@ -1,6 +1,6 @@
-"""Drops a try whose failure may be due to its slow places alone. ``setup/slow_runs.py`` has the rule."""
+"""Drops a try whose failure may be due to its injected pauses alone. ``setup/slow_runs.py`` has the rule."""
 
-from raftkit.model.slow_places import LastPause
+from raftkit.model.injected_pauses import LastPause
 from raftkit.runner.instruments.instrument import Instrument
 from raftkit.runner.judging.judgement import Judgement
 from raftkit.runner.purpose import ForRecording

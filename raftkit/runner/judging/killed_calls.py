@@ -1,4 +1,4 @@
-"""Judges the calls that end a server: ``Kill`` itself, and the ``start`` that a test with slow places makes after it.
+"""Judges the calls that end a server: ``Kill`` itself, and the ``start`` that a test with pauses makes after it.
 
 The clients of the course's tests of churn can call a Raft that has just been killed. A lock that is never released
 hangs such a test, and is a bug in any design. An exception is only a warning: a library may say so that it has stopped.

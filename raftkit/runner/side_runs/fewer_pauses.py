@@ -1,4 +1,4 @@
-"""Repeats a failed test with fewer pauses at its slow places, to find the one that mattered."""
+"""Repeats a failed test with fewer injected pauses, to find the one that mattered."""
 
 from collections.abc import Callable
 from contextlib import suppress

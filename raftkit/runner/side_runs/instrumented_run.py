@@ -48,7 +48,7 @@ def record_passed(
     """
     request = replace(request, trace_file="")
     request = request.under(most_events=request.conditions.most_events or MOST_FIELD_EVENTS)
-    if not passed.slow_ns:  # a try with slow places may have been dropped
+    if not passed.slow_ns:  # a try with injected pauses may have been dropped
         request = request.under(pauses=PauseChoice.NONE)
     collector = RecordCollector(purpose, keeps_events=True)
     _, recording = record(request, collector, *others)

@@ -287,7 +287,7 @@ def _test_line(test: TestReport) -> str:
 def _finding_line(finding: FindingReport, checked_runs: int) -> str:
     seed = f"seed {finding.seed}"
     if finding.condition or finding.slow_places:
-        seed += f" with {(finding.condition or Harshness.SLOW_PLACES).words}"
+        seed += f" with {(finding.condition or Harshness.INJECTED_PAUSES).words}"
     rate = finding_rate(finding.count, finding.among or checked_runs, checked_runs)
     word = "VIOLATION" if finding.confirmed else "FINDING"
     return f"{word:<10}  {sanitize_line(finding.id)}  {seed}  {rate}"

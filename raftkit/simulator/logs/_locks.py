@@ -1,4 +1,4 @@
-"""The lock of a logger. It draws no pause and no serial number, is no slow place, and orders nothing for ``--race``."""
+"""The lock of a logger. It draws no pause and no serial number, is no pause site, and orders nothing for ``--race``."""
 
 from sys import _getframe
 from typing import Any

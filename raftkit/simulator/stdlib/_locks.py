@@ -12,7 +12,7 @@ from sys import _getframe
 from types import CodeType, SimpleNamespace
 from typing import Any, Protocol
 
-from raftkit.model.slow_places import PlaceKind
+from raftkit.model.injected_pauses import PlaceKind
 from raftkit.simulator._kernel import TIMED_OUT, Kernel, Task
 
 TIMEOUT_MAX = 9223372036.0
@@ -155,11 +155,11 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
             if timeout != -1:
                 _check_limits(blocking, timeout)
             if pauses is not None and blocking:
-                if kernel.slow_places is not None:
-                    kernel.slow_places.hold(PlaceKind.LOCK, lock=self)
+                if kernel.pause_injector is not None:
+                    kernel.pause_injector.hold(PlaceKind.LOCK, lock=self)
                 kernel.hold_up(pauses.at_lock())
-            elif kernel.slow_places is not None:
-                kernel.slow_places.note_attempt(self)
+            elif kernel.pause_injector is not None:
+                kernel.pause_injector.note_attempt(self)
             if self.owner is not None and not acquire_slow(self, blocking, timeout):
                 return False
             self.owner = kernel.current
@@ -169,8 +169,8 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
 
         def __enter__(self) -> bool:
             if pauses is not None:
-                if kernel.slow_places is not None:
-                    kernel.slow_places.hold(PlaceKind.LOCK, lock=self)
+                if kernel.pause_injector is not None:
+                    kernel.pause_injector.hold(PlaceKind.LOCK, lock=self)
                 kernel.hold_up(pauses.at_lock())
             if self.owner is not None:
                 acquire_slow(self, True, -1)
@@ -187,11 +187,11 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
             self.owner = None
             if self.waiters:
                 wake_one(self.waiters)
-            if kernel.slow_places is not None:
-                kernel.slow_places.hold(PlaceKind.UNLOCK)
+            if kernel.pause_injector is not None:
+                kernel.pause_injector.hold(PlaceKind.UNLOCK)
 
         def __exit__(self, kind: object = None, error: object = None, traceback: object = None) -> None:
-            if self.owner is None or self.waiters or watch is not None or kernel.slow_places is not None:
+            if self.owner is None or self.waiters or watch is not None or kernel.pause_injector is not None:
                 self.release()
             else:
                 self.owner = None
@@ -238,11 +238,11 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
                 self.count += 1
                 return True
             if pauses is not None and blocking:
-                if kernel.slow_places is not None:
-                    kernel.slow_places.hold(PlaceKind.LOCK, lock=self)
+                if kernel.pause_injector is not None:
+                    kernel.pause_injector.hold(PlaceKind.LOCK, lock=self)
                 kernel.hold_up(pauses.at_lock())
-            elif kernel.slow_places is not None:
-                kernel.slow_places.note_attempt(self)
+            elif kernel.pause_injector is not None:
+                kernel.pause_injector.note_attempt(self)
             if self.owner is not None and not acquire_slow(self, blocking, timeout):
                 return False
             self.owner = task
@@ -257,8 +257,8 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
                 self.count += 1
                 return True
             if pauses is not None:
-                if kernel.slow_places is not None:
-                    kernel.slow_places.hold(PlaceKind.LOCK, lock=self)
+                if kernel.pause_injector is not None:
+                    kernel.pause_injector.hold(PlaceKind.LOCK, lock=self)
                 kernel.hold_up(pauses.at_lock())
             if self.owner is not None:
                 acquire_slow(self, True, -1)
@@ -278,8 +278,8 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
                 self.owner = None
                 if self.waiters:
                     wake_one(self.waiters)
-                if kernel.slow_places is not None:
-                    kernel.slow_places.hold(PlaceKind.UNLOCK)
+                if kernel.pause_injector is not None:
+                    kernel.pause_injector.hold(PlaceKind.UNLOCK)
 
         def __exit__(self, *_: object) -> None:
             self.release()
@@ -367,8 +367,8 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
                 if task.dying:
                     kernel.park(self)
                 raise RuntimeError("cannot wait on un-acquired lock")
-            if kernel.slow_places is not None:
-                kernel.slow_places.hold(PlaceKind.WAIT)
+            if kernel.pause_injector is not None:
+                kernel.pause_injector.hold(PlaceKind.WAIT)
             lock = self._lock
             place = getattr(lock, "place", None)
             saved = lock.release() if self._save is None else self._save()
@@ -409,8 +409,8 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
                 if kernel.current is None or kernel.current.dying:
                     return
                 raise RuntimeError("cannot notify on un-acquired lock")
-            if kernel.slow_places is not None:
-                kernel.slow_places.hold(PlaceKind.SIGNAL)
+            if kernel.pause_injector is not None:
+                kernel.pause_injector.hold(PlaceKind.SIGNAL)
             waiters = self._waiters
             while waiters and n > 0:
                 if kernel.wake(waiters.popleft(), True):
@@ -452,21 +452,21 @@ def make_locks(kernel: Kernel, random: Random, watch: LockWatch | None = None) -
         isSet = is_set
 
         def set(self) -> None:
-            if kernel.slow_places is not None:
-                kernel.slow_places.hold(PlaceKind.SIGNAL)
+            if kernel.pause_injector is not None:
+                kernel.pause_injector.hold(PlaceKind.SIGNAL)
             self._flag = True
             waiters, self._waiters = self._waiters, []
             for task in waiters:
                 kernel.wake(task, True)
 
         def clear(self) -> None:
-            if kernel.slow_places is not None:
-                kernel.slow_places.hold(PlaceKind.CLEAR)
+            if kernel.pause_injector is not None:
+                kernel.pause_injector.hold(PlaceKind.CLEAR)
             self._flag = False
 
         def wait(self, timeout: float | None = None) -> bool:
-            if kernel.slow_places is not None:
-                kernel.slow_places.hold(PlaceKind.WAIT)
+            if kernel.pause_injector is not None:
+                kernel.pause_injector.hold(PlaceKind.WAIT)
             if self._flag:
                 return True
             task = kernel.current

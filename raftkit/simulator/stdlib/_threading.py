@@ -15,7 +15,7 @@ from pathlib import Path
 from types import CodeType, ModuleType
 from typing import TYPE_CHECKING, Any
 
-from raftkit.model.slow_places import PlaceKind
+from raftkit.model.injected_pauses import PlaceKind
 from raftkit.simulator._kernel import Task, TaskKilled
 from raftkit.simulator._pauses import Wait
 from raftkit.simulator.stdlib._locks import TIMEOUT_MAX, timeout_ns
@@ -95,7 +95,7 @@ def make_threading(space: "ModuleSpace") -> ModuleType:
                 raise RuntimeError("thread.__init__() not called")
             if self._task is not None:
                 raise RuntimeError("threads can only be started once")
-            held_ns = 0 if kernel.slow_places is None else kernel.slow_places.pause_ns(PlaceKind.START)
+            held_ns = 0 if kernel.pause_injector is None else kernel.pause_injector.pause_ns(PlaceKind.START)
             self._task = task = kernel.spawn(
                 self._bootstrap, held_ns, name=self._name, group=space.group, may_be_late=True
             )

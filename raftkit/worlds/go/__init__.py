@@ -47,7 +47,7 @@ from raftkit.worlds.go._reader import built_edition, go_reader
 from raftkit.worlds.go._recorded_process import RecordedGoProcess, forget_recorded_processes
 from raftkit.worlds.go._refusals import refusal
 from raftkit.worlds.go._replacements import Replacements
-from raftkit.worlds.go._shared_modules import put_slow_places, recording_module
+from raftkit.worlds.go._shared_modules import put_injected_pauses, recording_module
 from raftkit.worlds.go._source import GoSource
 from raftkit.worlds.go._survey import Survey
 from raftkit.worlds.go._tapping import FIELDS_OF_ALL, NO_SERVERS, RECORDED_SERVERS, put_taps
@@ -119,8 +119,8 @@ __all__ = [
     "patch_for_races",
     "patch_virtual_time",
     "program_flags",
+    "put_injected_pauses",
     "put_probes",
-    "put_slow_places",
     "put_taps",
     "read_lab_files",
     "read_shape",

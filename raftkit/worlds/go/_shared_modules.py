@@ -37,7 +37,7 @@ def recording_module() -> RequiredModule:
     return RequiredModule(RECORDING_MODULE, "1.21", cache() / "raftkit_recording")
 
 
-def put_slow_places(seen: Replacements, folder: Path, package: str) -> None:
+def put_injected_pauses(seen: Replacements, folder: Path, package: str) -> None:
     """Add the files of ``source/slow`` to a package."""
     for file in sorted((SOURCE / "slow").glob("*.go")):
         seen.put(folder / file.name, file.read_text(encoding="utf-8").replace("RAFTKIT_PACKAGE", package))
@@ -47,4 +47,4 @@ def put_driver(seen: Replacements) -> None:
     """Let a build see the driver's files. Its go.mod must require ``driver_module()``."""
     folder = driver_module().folder
     seen.put_files(folder, (SOURCE / "driver").glob("*.go"))
-    put_slow_places(seen, folder, "driver")
+    put_injected_pauses(seen, folder, "driver")

@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from raftkit.contract import ApplyMsg
-from raftkit.model.slow_places import PlaceKind
+from raftkit.model.injected_pauses import PlaceKind
 from raftkit.simulator import BaseLock, Task
-from raftkit.simulator.slow_places import site_of_call
+from raftkit.simulator.injected_pauses import site_of_call
 from raftkit.support.own_errors import observer
 from raftkit.worlds.messages import ApplyMessage, LockHeld, ReadRefused, RpcRequest, SaveDone
 from raftkit.worlds.python._answers import is_int
@@ -43,8 +43,8 @@ class LocalPeer:
         wait = handler.wait[self._target]
         task = kernel.current
         assert task is not None
-        if kernel.slow_places is not None:
-            kernel.slow_places.hold_call()
+        if kernel.pause_injector is not None:
+            kernel.pause_injector.hold_call()
         sent = self._send(handler, args, partial(kernel.wake, task))
         since_ns, call = kernel.now_ns, server.world.last_call
         reply = kernel.park(wait)
@@ -177,8 +177,8 @@ class LocalApplyChannel:
         kernel = server.world.kernel
         task = kernel.current
         assert task is not None
-        if kernel.slow_places is not None:
-            kernel.slow_places.hold(PlaceKind.QUEUE, callers=1)
+        if kernel.pause_injector is not None:
+            kernel.pause_injector.hold(PlaceKind.QUEUE, callers=1)
         self._hand_over(message, partial(kernel.wake, task))
         since_ns = kernel.now_ns
         kernel.park(server.put_wait)

@@ -50,8 +50,8 @@ class Incarnation:
         self.fails_reads = False
 
     def end_slowness(self) -> None:
-        """Hold no further thread of this incarnation at a slow place."""
-        if (places := self.kernel.slow_places) is not None:
+        """Hold no further thread of this incarnation at a pause site."""
+        if (places := self.kernel.pause_injector) is not None:
             places.groups.pop(self.group, None)
 
     def take_time_to_save(self) -> None:

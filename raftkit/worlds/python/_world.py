@@ -17,7 +17,7 @@ from raftkit.simulator import (
     guard,
     unguard,
 )
-from raftkit.simulator.slow_places import SlowPlaces
+from raftkit.simulator.injected_pauses import PauseInjector
 from raftkit.support.own_errors import own_errors
 from raftkit.worlds.messages import (
     AfterKillState,
@@ -37,7 +37,7 @@ from raftkit.worlds.messages import (
     ReportLocks,
     Role,
     SetClock,
-    SetSlowPlaces,
+    SetInjectedPauses,
     Snapshot,
     StallService,
     Start,
@@ -117,7 +117,7 @@ class PythonWorld(Runtime):
             FailSave: self._fail_save,
             FailReads: self._fail_reads,
             StallService: self._stall,
-            SetSlowPlaces: self._set_slow_places,
+            SetInjectedPauses: self._set_injected_pauses,
             Start: self._start,
             GetState: self._get_state,
             Snapshot: lambda message: ask_for_snapshot(self._servers[message.server], message),
@@ -185,7 +185,7 @@ class PythonWorld(Runtime):
     def kill_and_inspect(self, now_ns: int, *, holdings: bool) -> list[AfterKillState]:
         """Call every server's ``kill``, and return what remains of the server some time later."""
         self._inbox.clear()
-        self.kernel.slow_places = None
+        self.kernel.pause_injector = None
         self.kernel.advance(now_ns)
         states = kill_and_inspect(self, self._servers.values(), holdings=holdings)
         if own_errors:
@@ -263,15 +263,15 @@ class PythonWorld(Runtime):
         if isinstance(server := self._servers.get(message.server), ServiceServer):
             server.apply_ch.is_stalled = message.is_stalled
 
-    def _set_slow_places(self, message: SetSlowPlaces) -> None:
+    def _set_injected_pauses(self, message: SetInjectedPauses) -> None:
         kernel, server = self.kernel, self._servers[message.server]
         if message.seed is None:
             server.end_slowness()
             return
-        kernel.slow_places = kernel.slow_places or SlowPlaces(
+        kernel.pause_injector = kernel.pause_injector or PauseInjector(
             kernel, message.seed, message.last, holds_calls=message.holds_calls
         )
-        kernel.slow_places.groups[server.group] = lambda *pause: self.emit(
+        kernel.pause_injector.groups[server.group] = lambda *pause: self.emit(
             HeldAtPlace(server.number, server.incarnation, *pause)
         )
 

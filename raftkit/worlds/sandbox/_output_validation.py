@@ -13,7 +13,7 @@ import msgspec
 
 from raftkit.contract import FIRST_INDEXES, PAPER_FIELDS, PAPER_METHODS
 from raftkit.model import MOST_DRIFT_PPM, Verdict
-from raftkit.model.slow_places import LONGEST_PAUSE_NS
+from raftkit.model.injected_pauses import LONGEST_PAUSE_NS
 from raftkit.worlds.messages import (
     Answer,
     AppCommandTooLarge,

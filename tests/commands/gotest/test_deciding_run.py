@@ -30,7 +30,7 @@ STEPS = {
     )
 }
 STALL, LATE_STALL = {"stall": "no leader"}, {"stall": "no leader", "late_pauses_ns": 9 * SECOND}
-CHECKED, HARSH = RunMode(checks_rules=True), RunMode(condition=Harshness.SLOW_PLACES)
+CHECKED, HARSH = RunMode(checks_rules=True), RunMode(condition=Harshness.INJECTED_PAUSES)
 ONLY_LATE = {"slow": LATE, "slow+taps": LATE, "slow+taps+ending": LATE}
 
 
@@ -86,7 +86,7 @@ CASES = {
     "a failure that pauses hide": (HARSH, {"plain": LATE}, {}, "slow plain", "TestFailed"),
     "a proof": (HARSH, {"slow": RACE}, {}, "slow", "DataRace"),
     "only late": (HARSH, ONLY_LATE, {}, "slow plain slow+taps", "Inconclusive"),
-    "only late, and checked": (RunMode(condition=Harshness.SLOW_PLACES, checks_rules=True), ONLY_LATE, {}, "slow+taps slow plain", "Inconclusive"),
+    "only late, and checked": (RunMode(condition=Harshness.INJECTED_PAUSES, checks_rules=True), ONLY_LATE, {}, "slow+taps slow plain", "Inconclusive"),
     "late, with late pauses": (HARSH, ONLY_LATE, {"slow+taps": {"late_pauses_ns": 1}}, "slow plain slow+taps", "Inconclusive"),
     "late, with a broken rule": (HARSH, ONLY_LATE, {"slow+taps": RULE}, "slow plain slow+taps", "VotedTwice"),
     "stuck, with messages that are always slow": (RunMode(condition=Harshness.SLOW_MESSAGES), ONLY_LATE, {"slow+taps": STALL}, "slow plain slow+taps", "Inconclusive"),
@@ -119,7 +119,7 @@ def test_a_harsh_run_of_a_hunt_is_not_traced():
 
 @pytest.mark.parametrize(("found", "kind"), [(STALL, None), (RULE, "VotedTwice")])
 def test_in_a_run_that_is_cut_short_only_a_broken_rule_counts(found, kind):
-    mode = RunMode(condition=Harshness.SLOW_PLACES, checks_rules=True)
+    mode = RunMode(condition=Harshness.INJECTED_PAUSES, checks_rules=True)
     run, made = decide(mode, ONLY_LATE, {"slow+taps": found}, purpose=ForRuleCheck(), stop_ns=SECOND)
     assert (made, run.failure and run.failure.kind) == ("slow+taps", kind)
 
@@ -132,7 +132,7 @@ def test_a_run_that_ends_before_its_stop_is_not_cut_short(end, is_cut_short):
 
 def test_a_hunt_without_taps_makes_only_the_slow_run():
     run, made = decide(
-        RunMode(condition=Harshness.SLOW_PLACES, checks_rules=True),
+        RunMode(condition=Harshness.INJECTED_PAUSES, checks_rules=True),
         ONLY_LATE,
         {},
         has_taps=False,
@@ -222,5 +222,5 @@ def test_which_waits_are_a_deadlock(tmp_path, state, frames, is_bug):
 
 
 def test_an_excused_run_names_its_condition():
-    ending = excused(Failure(kind="TestFailed", summary="no leader"), Harshness.SLOW_PLACES)
+    ending = excused(Failure(kind="TestFailed", summary="no leader"), Harshness.INJECTED_PAUSES)
     assert ending.failure.summary == "injected pauses can cause this in a correct lab: no leader"

@@ -47,7 +47,9 @@ def in_go(test):
 def test_a_stuck_run_with_slow_places_is_not_called_late(kind, summary, reason):
     failure = Failure(kind=kind, summary=summary)
     result = Result(id="TestA", part="2A", title="", verdict=Verdict.FAILED, seed=1, failure=failure)
-    finding = ReportedFinding(ReportedResult(result=result, repeat=""), "", Harshness.SLOW_PLACES, count=1)
+    finding = ReportedFinding(
+        ReportedResult(result=result, repeat=""), "", Harshness.INJECTED_PAUSES, count=1
+    )
     assert finding_reason(finding) == reason
 
 

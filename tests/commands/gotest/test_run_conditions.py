@@ -9,7 +9,11 @@ from raftkit.sessions.options import mode_options
 
 @pytest.mark.parametrize(
     ("condition", "options"),
-    [(None, []), (Harshness.SLOW_PLACES, ["--harsh"]), (Harshness.HELD_CALLS, ["--condition=held-calls"])],
+    [
+        (None, []),
+        (Harshness.INJECTED_PAUSES, ["--harsh"]),
+        (Harshness.HELD_CALLS, ["--condition=held-calls"]),
+    ],
 )
 def test_a_condition_has_its_option(condition, options):
     assert mode_options(RunMode(condition=Harshness.CRASHES).under(condition)) == options

@@ -114,8 +114,8 @@ class Hunt:
 
 def found_with_slow_places(run):
     """Half of the runs with slow places show one finding."""
-    has_slow_places = isinstance(run, OF_OWN_TEST) and run.condition is Harshness.SLOW_PLACES
-    return FINDING if has_slow_places and Random(run.seed).random() < 0.5 else None
+    has_injected_pauses = isinstance(run, OF_OWN_TEST) and run.condition is Harshness.INJECTED_PAUSES
+    return FINDING if has_injected_pauses and Random(run.seed).random() < 0.5 else None
 
 
 def test_rounds_cover_all_places_and_grow():
@@ -139,7 +139,7 @@ def test_a_hunt_begins_with_plain_and_harsh_runs_and_ten_seeds_have_every_kind()
 
 def test_a_cheap_test_gets_dozens_of_runs_with_different_slow_places():
     runs = Hunt(10, CHEAP, check_factor=4).run().runs((HarshRun, TappedCheck))
-    seeds = [run.seed for run in runs if run.condition is Harshness.SLOW_PLACES]
+    seeds = [run.seed for run in runs if run.condition is Harshness.INJECTED_PAUSES]
     assert len(seeds) == len(set(seeds)) >= 60
 
 
@@ -204,7 +204,9 @@ def test_a_plain_check_only_repeats_the_seed_that_has_passed():
 def test_with_harsh_no_run_is_checked_twice():
     seeds = [
         run.seed
-        for run in Hunt(10, CHEAP, check_factor=4, condition=Harshness.SLOW_PLACES).run().runs(TappedCheck)
+        for run in Hunt(10, CHEAP, check_factor=4, condition=Harshness.INJECTED_PAUSES)
+        .run()
+        .runs(TappedCheck)
     ]
     assert len(seeds) == len(set(seeds))
 
@@ -228,7 +230,7 @@ def test_runs_that_repeat_a_finding_get_a_small_share_and_the_others_keep_theirs
         return Hunt(270, work, **findings).run().runs(OF_OWN_TEST)
 
     def others(runs):
-        return [run for run in runs if run.condition is not Harshness.SLOW_PLACES]
+        return [run for run in runs if run.condition is not Harshness.INJECTED_PAUSES]
 
     before, now = extra_runs(), extra_runs(finds=found_with_slow_places)
     repeats_before = sum(found_with_slow_places(run) is not None for run in before)

@@ -62,7 +62,7 @@ class JournalEntry(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
         refusal: The same for programs.
         found: The first line of what the refusal has found.
         unjudged: Why this says nothing about the submission.
-        slow_ns: The part of ``lab_ns`` that slow places took, which counts for no limit.
+        slow_ns: The part of ``lab_ns`` that injected pauses took, which counts for no limit.
         schedule: The simulator version that has made it.
         checks: By which checks it was judged.
         terms: Under which it was made.

@@ -267,7 +267,7 @@ class _Reader:
                 points_for=terms.points_for,
                 sees=terms.sees,
                 suite_part="" if one.lab else one.part,
-                has_slow_places=isinstance(test, Test) and test.slow_places,
+                has_injected_pauses=isinstance(test, Test) and test.slow_places,
             )
             for one, (test, part, points, terms) in zip(named, self._found, strict=True)
         )

@@ -42,7 +42,7 @@ def after_the_failure(failing: Candidate) -> Iterator[Tree]:
 
 
 def faults(failing: Candidate) -> Iterator[Tree]:
-    """Remove the slow places, and the background faults: all, halves, then one by one."""
+    """Remove the injected pauses, and the background faults: all, halves, then one by one."""
     if "slow_places" in the_test(failing.tree):
         yield without(failing.tree, (*test_path(failing.tree), "slow_places"))
     path = (*test_path(failing.tree), "background")

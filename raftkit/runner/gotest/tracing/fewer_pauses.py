@@ -6,7 +6,7 @@ from raftkit.explain.needed_pause import with_needed_pause
 from raftkit.model import INVARIANT_VIOLATION, SECOND, Failure, Result
 from raftkit.model.evidence import Evidence
 from raftkit.model.failure_kinds import Trait, has_trait
-from raftkit.model.slow_places import LastPause
+from raftkit.model.injected_pauses import LastPause
 from raftkit.runner.gotest.harsh import proves_bug
 from raftkit.runner.gotest.notes import Note
 from raftkit.runner.gotest.rule_checker import RuleChecker

@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from raftkit.model import MS, SECOND, seconds
-from raftkit.model.slow_places import LastPause, NeededPause
+from raftkit.model.injected_pauses import LastPause, NeededPause
 from raftkit.trace import Event, ServerCrashed
 
 PLACE = -1

@@ -10,7 +10,7 @@ from typing import Any, Literal
 import msgspec
 from msgspec import Raw
 
-from raftkit.model.slow_places import PlaceKind
+from raftkit.model.injected_pauses import PlaceKind
 from raftkit.runner.gotest.notes import TAP_BYTES, TAPS_AT
 
 _LENGTH_BYTES, _ARRAY_BYTES = 4, 5
@@ -154,7 +154,7 @@ class Printed(OfServer):
 
 
 class Paused(Tap):
-    """A goroutine of a server, or one that works on a clerk's operation, is held at a slow place."""
+    """A goroutine of a server, or one that works on a clerk's operation, is held at a pause site."""
 
     server: int
     operation: int

@@ -4,8 +4,8 @@ Work is counted in events, of which about 100,000 take a second; see ``raftkit/r
 from trials on published labs.
 
 - Plain runs are the unit. Only they give the failure rate, and only they showed a lost wake-up in one of those labs.
-- Harsh runs are as cheap as plain ones. In ten labs with 19 mistakes, slow places showed 14 in 20 s, held calls 4, and
-  slower messages 3. The last two also showed mistakes in other labs that nothing else did.
+- Harsh runs are as cheap as plain ones. In ten labs with 19 mistakes, injected pauses showed 14 in 20 s, held calls 4,
+  and slower messages 3. The last two also showed mistakes in other labs that nothing else did.
 - A checked run costs five to fifteen plain ones. Checks alone showed 4 of those 19, but after 20 s they added nothing.
 """
 
@@ -46,7 +46,7 @@ class RunKind:
 RUN_KINDS = (
     RunKind(
         name="slow places",
-        condition=Harshness.SLOW_PLACES,
+        condition=Harshness.INJECTED_PAUSES,
         first_place=0,
         sure_place=0,
         share=0.7,
@@ -90,7 +90,7 @@ RUN_KINDS = (
     ),
     RunKind(
         name="slow check",
-        condition=Harshness.SLOW_PLACES,
+        condition=Harshness.INJECTED_PAUSES,
         is_checked=True,
         first_place=3,
         sure_place=9,
@@ -108,7 +108,7 @@ EARLY_WORK = 600_000
 MOST_RUNS = 8
 """Of one kind after one seed, so that the next plain run never waits for long."""
 SHORT_RUN_EVENTS = 1_000
-"""With slow places, a longer run has only its messages checked. Such runs must be many, since each has other places."""
+"""With pauses, a longer run has only its messages checked. Such runs must be many, since each has other places."""
 REPEAT_PENALTY = 10
 """A run that only repeats a known finding is planned as if it cost this many times as much. Such runs do not stop,
 because a second mistake may show in one of them, and an earlier occurrence is easier to explain."""

@@ -112,6 +112,6 @@ class FollowUps(Protocol):
 def other_seed(seed: int, number: int) -> int:
     """Return one of the seeds for the extra runs of a seed. Number 0 is that seed itself.
 
-    A seed has one set of slow places, so the others take seeds that the batch will not reach.
+    A seed has one set of pause sites, so the others take seeds that the batch will not reach.
     """
     return (seed + number * DRAWN_BOUND) % SEED_BOUND

@@ -37,7 +37,7 @@ from raftkit.sessions.batch.record.checked_run import CheckedRun
 SLOWER, LATER_NS = 2, 20 * SECOND
 """An extra run counts as stuck when it has taken so many times as long as the plain one, and this much more."""
 FIRST_UNCHECKED_NUMBER = MOST_RUNS + 1
-"""An extra run's seed comes from its number. The lower numbers are for checks, so that these get other slow places."""
+"""An extra run's seed comes from its number. The lower numbers are for checks, so that these get other pauses."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -164,7 +164,7 @@ class GotestFollowUps:
             seed = other_seed(self.seed, FIRST_UNCHECKED_NUMBER + number)
             return HarshRun(seed, kind.condition, patience, kind.name)
         if self.mode.condition:
-            number += 1  # the seed's own slow places are those of its first run, and of that run's check
+            number += 1  # the seed's own injected pauses are those of its first run, and of that run's check
         reads_fields = first.events <= SHORT_RUN_EVENTS
         return TappedCheck(other_seed(self.seed, number), kind.condition, reads_fields, patience, kind.name)
 

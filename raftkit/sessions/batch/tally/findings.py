@@ -167,7 +167,7 @@ class Findings:
         self._extent = replace(
             old,
             runs=old.runs + 1,
-            with_slow_places=old.with_slow_places + _has_slow_places(check),
+            with_slow_places=old.with_slow_places + _has_injected_pauses(check),
             in_part=old.in_part + bool(check.blind_spot),
             with_fields=old.with_fields + bool(rules),
             only_messages=old.only_messages + (check.rules == 0),
@@ -279,7 +279,7 @@ class Findings:
             )
             return FindingRun(spec_of_run(spec, planned_crash_test(test)), failed, place)
         step = broke.shape if broke.kind == INVARIANT_VIOLATION else ""
-        condition = (check.condition or Harshness.SLOW_PLACES) if check.has_pauses else None
+        condition = (check.condition or Harshness.INJECTED_PAUSES) if check.has_pauses else None
         mode = replace(
             spec.mode.under(condition),
             checks_rules=check.has_oracles,
@@ -302,7 +302,7 @@ class Findings:
         return FindingRun(msgspec.structs.replace(spec, mode=mode), failed, place)
 
 
-def _has_slow_places(check: CheckedRun) -> bool:
+def _has_injected_pauses(check: CheckedRun) -> bool:
     return check.has_pauses and check.condition in (None, Harshness.CRASHES)
 
 
@@ -310,7 +310,7 @@ def _with_unchecked(extent: CheckExtent, check: CheckedRun) -> CheckExtent:
     """Count a run that only the tester has judged, by its harsh condition."""
     return replace(
         extent,
-        only_tester=extent.only_tester + _has_slow_places(check),
+        only_tester=extent.only_tester + _has_injected_pauses(check),
         with_held_calls=extent.with_held_calls + (check.condition is Harshness.HELD_CALLS),
         with_slow_messages=extent.with_slow_messages + (check.condition is Harshness.SLOW_MESSAGES),
     )

@@ -381,7 +381,7 @@ def _inconclusive(progress: RunProgress) -> Iterator[str]:
 def _excused(progress: RunProgress) -> Iterator[str]:
     seeds = {name: each.excused_seeds for name, each in progress.tally.tests.items() if each.excused_seeds}
     if seeds:
-        condition = progress.spec.mode.named_condition or Harshness.SLOW_PLACES
+        condition = progress.spec.mode.named_condition or Harshness.INJECTED_PAUSES
         yield f"inconclusive, because a correct lab can also fail like this with {condition.words}:"
     for test, own in seeds.items():
         more = f" and {format_count(len(own) - LISTED_SEEDS)} more" if own[LISTED_SEEDS:] else ""

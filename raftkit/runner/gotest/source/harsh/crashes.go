@@ -1,4 +1,4 @@
-// In a run with slow places, the tester's crashes come at bad moments. Goroutines are only held, as on a busy machine:
+// In a run with injected pauses, the tester's crashes come at bad moments. Goroutines are only held, as on a busy machine:
 // no call is added, and no request arrives twice.
 
 package raftkit_timing
@@ -19,7 +19,7 @@ const (
 	busyLead = 300 * time.Millisecond
 	// Enough for a tester to kill five servers; see ServerLeaves.
 	busyMargin = 40 * time.Millisecond
-	// As long as the longest pause of a slow place.
+	// As long as the longest pause of a pause site.
 	longestLateRequest = 900 * time.Millisecond
 	mostLateRequests   = 3
 	// This marks the repeats of raftkit/runner/gotest/tracing/late_requests.py.

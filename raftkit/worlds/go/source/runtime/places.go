@@ -6,7 +6,7 @@ package runtime
 import "unsafe"
 
 // RaftkitOnPlace returns for how long the caller is held at an operation. It is nil in a run without slow places.
-// The operations have the names of raftkit/model/slow_places.py.
+// The operations have the names of raftkit/model/injected_pauses.py.
 var RaftkitOnPlace func(operation string) int64
 
 // RaftkitOnHeld lets the taps record a pause.

@@ -1,7 +1,7 @@
 //go:build faketime
 
 // Holds some calls before their arguments are encoded. A request that shares an array with the log then leaves with
-// other entries than it was made with. raftkit/simulator/slow_places/_holding.py does the same for Python.
+// other entries than it was made with. raftkit/simulator/injected_pauses/_holding.py does the same for Python.
 
 package RAFTKIT_PACKAGE
 
@@ -10,7 +10,7 @@ import "runtime"
 const (
 	// Without a lock, nine of ten calls still leave at once, so that a leader lasts.
 	heldCallsOneIn = 10
-	// As at a slow place, this is enough for an election.
+	// As at a pause site, this is enough for an election.
 	longestHeldCall = 900 * slowMillisecond
 )
 

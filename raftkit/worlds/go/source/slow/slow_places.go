@@ -1,6 +1,6 @@
 //go:build faketime
 
-// Decides which places are slow, and how long each pause is. raftkit/simulator/slow_places/_choice.py does the same for
+// Decides which places are slow, and how long each pause is. raftkit/simulator/injected_pauses/_choice.py does the same for
 // Python, and gives the reasons for the rules and their numbers.
 
 package RAFTKIT_PACKAGE
@@ -47,7 +47,7 @@ func (p *slowPlace) draw(below int64) int64 {
 	return int64((mixed ^ mixed>>31) % uint64(below))
 }
 
-// A lastPause is a LastPause of raftkit/model/slow_places.py.
+// A lastPause is a LastPause of raftkit/model/injected_pauses.py.
 type lastPause struct{ at, place, percent, othersUntil int64 }
 
 func (last *lastPause) hasBegun(moment int64) bool { return moment > last.at-slowMillisecond/1000 }

@@ -14,12 +14,12 @@ from raftkit.commands.shrink.suite_tree import isolate_test, the_test
 from raftkit.contract import locate
 from raftkit.errors import ContractError, SuiteError
 from raftkit.model import SECOND, CodeBasis, Limits, RunMode, Verdict
-from raftkit.model.slow_places import SLOWNESS
+from raftkit.model.injected_pauses import SLOWNESS
 from raftkit.runner import RunRequest
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.judging.total_limit import TotalLimit
-from raftkit.runner.setup.slow_runs import begin_slow_places
+from raftkit.runner.setup.slow_runs import begin_injected_pauses
 from raftkit.suite import find_tests, load_suite, suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.trace import FaultBegan, FaultEnded, Held, SaveFailed, ServerCrashed, read_trace
@@ -134,7 +134,7 @@ def test_a_mode_can_turn_held_calls_off(holds_calls):
     slowness, place = Mock(), locate(str(impls_dir() / "reference/raft.py"))
     for seed in range(30):
         request = Mock(seed=seed, mode=RunMode(holds_calls=holds_calls), location=place)
-        begin_slow_places(request, test, slowness)
+        begin_injected_pauses(request, test, slowness)
     assert {call.kwargs["holds_calls"] for call in slowness.begin.call_args_list} == {False, holds_calls}
 
 

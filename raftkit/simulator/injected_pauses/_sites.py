@@ -7,7 +7,7 @@ from functools import cache
 from types import FrameType
 from typing import Any
 
-from raftkit.model.slow_places import PlaceKind
+from raftkit.model.injected_pauses import PlaceKind
 from raftkit.simulator._network_packages import is_in_network_package
 from raftkit.support.paths import is_harness_frame, is_stdlib_file
 

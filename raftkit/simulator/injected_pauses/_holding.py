@@ -1,20 +1,20 @@
-"""The slow places of one kernel."""
+"""The injected pauses of one kernel."""
 
 import sys
 from collections.abc import Callable
 from typing import Any
 
 from raftkit.model import US
-from raftkit.model.slow_places import LastPause, PlaceKind
+from raftkit.model.injected_pauses import LastPause, PlaceKind
 from raftkit.simulator._kernel import Kernel, Task
-from raftkit.simulator.slow_places._choice import CodePlace, HeldCalls, Situation
-from raftkit.simulator.slow_places._sites import Lines, joined, lines_of_coroutine, site_of_thread
+from raftkit.simulator.injected_pauses._choice import CodePlace, HeldCalls, Situation
+from raftkit.simulator.injected_pauses._sites import Lines, joined, lines_of_coroutine, site_of_thread
 
 OnHeld = Callable[[int, PlaceKind, int, bool, str], None]
 """Takes the place's number, the operation, the pause, whether that is in a gap, and the site."""
 
 
-class SlowPlaces:
+class PauseInjector:
     """Holds the threads of some servers.
 
     Attributes:
@@ -29,10 +29,10 @@ class SlowPlaces:
         self.groups: dict[object, OnHeld] = {}
         self._places: dict[tuple[PlaceKind, Lines, str], CodePlace] = {}
         self._unlocked_in_step = -1
-        self._slow_places = 0
+        self._injected_pauses = 0
 
     def hold(self, operation: PlaceKind, *, callers: int = 0, lock: object = None) -> None:
-        """Hold the running thread, if it is at a slow place. So many ``callers`` are a part of the operation."""
+        """Hold the running thread, if it is at a pause site. So many ``callers`` are a part of the operation."""
         if pause_ns := self.pause_ns(operation, callers + 1, lock):
             self._kernel.hold_up(pause_ns)
 
@@ -103,8 +103,8 @@ class SlowPlaces:
         key, now_ns = (operation, lines, situation._name_), self._kernel.now_ns
         if (place := self._places.get(key)) is None:
             place = self._places[key] = CodePlace.draw(self._seed, len(self._places) + 1, situation)
-            self._slow_places += place.longest_ns > 0
-        pause_ns = place.pause_ns(group, now_ns, self._slow_places)
+            self._injected_pauses += place.longest_ns > 0
+        pause_ns = place.pause_ns(group, now_ns, self._injected_pauses)
         if not pause_ns:
             return 0
         return self._reported(

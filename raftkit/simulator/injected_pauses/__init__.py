@@ -1,4 +1,4 @@
-"""Holds threads at slow places, to find the bug that hides between releasing a lock and taking it again.
+"""Holds threads at pause sites, to find the bug that hides between releasing a lock and taking it again.
 
 ``_sites`` finds where a thread is, ``_choice`` decides whether that is slow, and ``_holding`` ties both to a kernel.
 
@@ -9,7 +9,7 @@ call of the tester. With asyncio, it is an ``await`` that suspends. In some runs
 ``raftkit/runner/setup/slow_runs.py`` and ``raftkit/runner/gotest/deciding_run.py`` say which failures slowness excuses.
 """
 
-from raftkit.simulator.slow_places._holding import SlowPlaces
-from raftkit.simulator.slow_places._sites import site_of_call
+from raftkit.simulator.injected_pauses._holding import PauseInjector
+from raftkit.simulator.injected_pauses._sites import site_of_call
 
-__all__ = ["SlowPlaces", "site_of_call"]
+__all__ = ["PauseInjector", "site_of_call"]

@@ -1,4 +1,4 @@
-"""Slow places: points in the user's code at which a run holds threads for long, as a busy machine could."""
+"""Injected pauses: points in the user's code at which a run holds threads for long, as a busy machine could."""
 
 from dataclasses import dataclass
 from enum import StrEnum

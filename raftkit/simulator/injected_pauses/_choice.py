@@ -16,7 +16,7 @@ import msgspec
 from raftkit.model import MS
 from raftkit.simulator._chance import random_stream
 
-FEW_SLOW_PLACES = 12
+FEW_PAUSES = 12
 """With more, all rest longer. A Raft that locks in each getter has dozens of gaps, and would never commit anything."""
 
 
@@ -24,7 +24,7 @@ class _Rule(msgspec.Struct, frozen=True):
     """How places are treated.
 
     Attributes:
-        longest_ms: Each slow place draws one of these as the bound of its pauses. A message can overtake a thread
+        longest_ms: Each pause site draws one of these as the bound of its pauses. A message can overtake a thread
             within 30 ms and a heartbeat within 200 ms, but an election needs more.
         most_rest: After a pause, the place lets that server pass for up to so many times as long. So a rare place is
             slow at every second visit, and a busy one cannot stall its server.
@@ -68,7 +68,7 @@ class CodePlace:
         if not self.longest_ns or now_ns < self.rests_until_ns.get(server, 0) or self.random.getrandbits(1):
             return 0
         pause_ns = self.random.randint(1, self.longest_ns)
-        most_rest = self.most_rest + max(slow_places - FEW_SLOW_PLACES, 0)
+        most_rest = self.most_rest + max(slow_places - FEW_PAUSES, 0)
         self.rests_until_ns[server] = now_ns + pause_ns + self.random.randrange(pause_ns * most_rest)
         return pause_ns
 
