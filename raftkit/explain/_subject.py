@@ -34,7 +34,7 @@ def _showing_events(
 ) -> Iterator[Event | None]:
     """Yield the events that make the run a failure. The story is chosen from what can have influenced these."""
     if second_vote := failure.any_evidence.second_vote:
-        # A copy of the voter gave that vote after the run, so the run itself shows only the first one.
+        # A clone of the voter gave that vote after the run, so the run itself shows only the first one.
         yield _vote_at(history, failure.servers[0], second_vote.first_ns)
         return
     yield _noticed_at(failure, history)

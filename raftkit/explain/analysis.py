@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 
 from raftkit.explain._subject import context_of
 from raftkit.explain.cause import Cause, Grounds, Hint
-from raftkit.explain.from_trace.votes import vote_of_copy
+from raftkit.explain.from_trace.votes import vote_of_clone
 from raftkit.explain.go_words import go_text
 from raftkit.model import BareCause, Code, CodeBasis, Explanation, Failure, FieldFact
 from raftkit.model.failure_kinds import Trait, has_trait, is_crash, rule_of
@@ -249,7 +249,7 @@ def _explanation_of(known: Explanation, cause: Cause, failure: Failure, history:
     """Return an explanation with the text and the step of a cause or a hint."""
     rule = cause.rule or rule_of(failure.kind)
     is_first = failure.explanation is None
-    copy_reply = vote_of_copy(failure) if is_first and cause.step else known.copy_reply
+    copy_reply = vote_of_clone(failure) if is_first and cause.step else known.copy_reply
     return replace(
         _with_story(known, cause),
         source=rule.source,

@@ -13,7 +13,7 @@ from raftkit.trace.run_history import RunHistory
 
 if TYPE_CHECKING:
     from raftkit.invariants.recording.history import History
-    from raftkit.trace.copies import Copies
+    from raftkit.trace.clones import Clones
 
 
 class FileFaults(Protocol):
@@ -64,7 +64,7 @@ class FailedRun:
         failure: That of the result, as the finders so far have explained it.
         recorded: The servers' statements and fields.
         go_package: The files of the Raft, if it is a Go lab.
-        copies: Starts copies of the recorded servers, as witnesses.
+        clones: Starts clones of the recorded servers, as witnesses.
     """
 
     result: Result
@@ -73,4 +73,4 @@ class FailedRun:
     recorded: "History | None" = None
     go_package: list[GoFile] | None = None
     variations: Variations | None = None
-    copies: "Copies | None" = None
+    clones: "Clones | None" = None

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from raftkit.explain.instrumented.states import ServerState
     from raftkit.invariants.recording.history import History
     from raftkit.invariants.recording.records import Recording
-    from raftkit.trace.copies import Copies
+    from raftkit.trace.clones import Clones
 
 
 FINDERS: tuple[Callable[[FailedRun], Cause | None], ...] = (
@@ -46,7 +46,7 @@ def explain(
     *,
     go_package: list[GoFile] | None = None,
     variations: Variations | None = None,
-    copies: "Copies | None" = None,
+    clones: "Clones | None" = None,
 ) -> tuple[Result, list["ServerState"]]:
     """Return a result with the cause, the line and the advice of its failure; and the servers' states, if recorded.
 
@@ -66,7 +66,7 @@ def explain(
 
             recorded = History(without_asides(recording), history)
             states = states_of(recorded)
-        result = _explained(FailedRun(result, failure, history, recorded, go_package, variations, copies))
+        result = _explained(FailedRun(result, failure, history, recorded, go_package, variations, clones))
         # The report of a race has its own lines.
         if recorded and result.failure and not result.failure.code and result.failure.kind != "DataRace":
             result = replace(
@@ -114,7 +114,7 @@ def _explained(run: FailedRun) -> Result:
         from raftkit.explain.instrumented.conclusion import causes_in_recording
 
         if not analysis.explanation.is_final:
-            for cause in causes_in_recording(failure, run.recorded, run.copies):
+            for cause in causes_in_recording(failure, run.recorded, run.clones):
                 analysis = add_cause(analysis, cause, run.failure, run.history)
                 failure = with_analysis(facts, analysis)
         failure = _with_facts(failure, run.recorded, analysis.shown)

@@ -97,7 +97,7 @@ def _duplicates_text(history: RunHistory, cause: Cause) -> str:
     return "".join(
         f". What S{each.call.target} {_handled_text(each)} was {duplicate_text(each)}"
         for each in handlings
-        if each and each.is_copy
+        if each and each.is_duplicate
     )
 
 

@@ -26,8 +26,8 @@ from raftkit.invariants.witnesses import Witnesses, is_suspicion
 from raftkit.model import STATE_INVARIANTS, DroppedViolation, Failure
 from raftkit.support.text import listed
 from raftkit.trace import Event
+from raftkit.trace.clones import Clones
 from raftkit.trace.conventions import Convention
-from raftkit.trace.copies import Copies
 from raftkit.trace.run_history import RunHistory
 
 CHECKED_RULES = tuple(rule for rule in INVARIANTS if rule.certainty is not Certainty.HINT)
@@ -64,10 +64,10 @@ class FieldCheck:
     suspicions: frozenset[DroppedViolation]
 
 
-def check_fields(recording: Recording, events: Sequence[Event], copies: Copies | None = None) -> FieldCheck:
+def check_fields(recording: Recording, events: Sequence[Event], clones: Clones | None = None) -> FieldCheck:
     """Check a run, also one below a service. The recording needs no statements."""
     history = History(recording, RunHistory(events))
-    judge = _Judge(history, copies)
+    judge = _Judge(history, clones)
     found = [(violation, rule) for rule in CHECKED_RULES for violation in judge.first_steps(rule)]
     found.sort(key=lambda pair: pair[0].at.position)
     # The first violation of the run counts, and those that cannot follow from it. The first confirmed one counts even
@@ -98,10 +98,10 @@ class _Judge:
         suspicions: One for each rule that has dropped a step, and reports none.
     """
 
-    def __init__(self, history: History, copies: Copies | None) -> None:
+    def __init__(self, history: History, clones: Clones | None) -> None:
         self._history = history
         self._doubts = find_doubts(history)
-        self._witnesses = Witnesses(history, copies)
+        self._witnesses = Witnesses(history, clones)
         self.obstacles: dict[Invariant, _Obstacle] = {}
         self.suspicions: set[DroppedViolation] = set()
 

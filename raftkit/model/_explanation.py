@@ -29,13 +29,13 @@ class ExplanationStep:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class CopyReply:
-    """What a copy of a server answered after the run.
+class CloneReply:
+    """What a clone of a server answered after the run.
 
     Attributes:
         server: The server that was copied.
-        peer: The server that the copy answered.
-        text: How the copy came to its answer.
+        peer: The server that the clone answered.
+        text: How the clone came to its answer.
     """
 
     server: int
@@ -142,8 +142,8 @@ class Explanation:
         cause_line: The line of the trace at which the violation was taken; 0 where that is not known.
         cause_ns: The time of a violation that is no event of the trace. Then ``cause_line`` is the event before it.
         key_lines: Lines of the few events that tell it in short, that of the cause always among them.
-        copy_reply: The violation, where only a copy of a server took it. Then ``cause_line`` is the event from which
-            the copy was made.
+        copy_reply: The violation, where only a clone of a server took it. Then ``cause_line`` is the event from which
+            the clone was made.
         bare_cause: The server and the moment, where ``broken_by`` says no more than these.
         cause: A short name for the kind of cause, such as ``voted_twice``. Failures are grouped by it. It is empty if
             no cause is known.
@@ -171,7 +171,7 @@ class Explanation:
     cause_line: int = 0
     cause_ns: int | None = None
     key_lines: tuple[int, ...] = ()
-    copy_reply: CopyReply | None = None
+    copy_reply: CloneReply | None = None
     bare_cause: BareCause | None = None
     cause: str = ""
     servers: tuple[int, ...] = ()

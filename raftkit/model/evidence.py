@@ -39,7 +39,7 @@ class EndedThreads:
 
 @dataclass(frozen=True, slots=True)
 class SecondVote:
-    """A server voted at ``first_ns``, and a copy of it then voted for a rival, perhaps only after a restart."""
+    """A server voted at ``first_ns``, and a clone of it then voted for a rival, perhaps only after a restart."""
 
     first_ns: int
     after_restart: bool
@@ -144,7 +144,7 @@ class Evidence:
         pause_site: In a repeat with a ``LastPause``, the lines of that pause: ``raft.go:31/raft.go:88``.
         crashes: Those that ``crash_at_each_operation`` has made after saves.
         checked_until_ns: For a violation in a test of the lab, up to when the invariants have read the run.
-        double_vote_ns: When a candidate voted for another, if a copy of it has confirmed that only after the run.
+        double_vote_ns: When a candidate voted for another, if a clone of it has confirmed that only after the run.
         rule_broken_ns: When an oracle objected, if that has failed a test of the course. The test went on.
         promise: What an oracle misses in a server's saves.
     """

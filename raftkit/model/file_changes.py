@@ -7,8 +7,8 @@ from raftkit.model.files import FileChange, FolderContents, FolderImage
 
 NEVER = 1 << 62
 """A line after all lines of a trace."""
-COPY = 0
-"""In the place of an incarnation: the copies of a server that are started after the test, to try its promises."""
+CLONE = 0
+"""In the place of an incarnation: the clones of a server that are started after the test, to try its promises."""
 
 
 @dataclass(slots=True, eq=False)

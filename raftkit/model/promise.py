@@ -21,7 +21,7 @@ class Promise:
         candidate: Who got the vote.
         index: Where the entry is, as messages count.
         is_plainly_unsaved: Whether the server's last save is older than that term or entry, and so cannot have it.
-        line: Where the trace has the message, if the run fails only later. The copy needs the disk of that line.
+        line: Where the trace has the message, if the run fails only later. The clone needs the disk of that line.
     """
 
     kind: PromiseKind

@@ -4,7 +4,7 @@ Mostly the first try counts. A try is dropped for one of three reasons:
 
 1. A message has field names that raftkit does not know. A side run learns what they mean, and the test begins again.
 2. The try had injected pauses, and failed in a way that slowness can excuse. The test begins again without them.
-3. An oracle has missed a save, but a copy of the server does not confirm that. The test begins again.
+3. An oracle has missed a save, but a clone of the server does not confirm that. The test begins again.
 
 Every change must keep these invariants:
 

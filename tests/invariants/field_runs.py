@@ -32,10 +32,10 @@ class FieldRun:
     result: Result
     recording: Recording
     events: list[Event]
-    copies: SavedDisks
+    clones: SavedDisks
 
     def check(self) -> FieldCheck:
-        return check_fields(self.recording, self.events, self.copies)
+        return check_fields(self.recording, self.events, self.clones)
 
     def mistakes(self) -> list[str]:
         return [step.name for step in self.check().steps]

@@ -54,7 +54,7 @@ def test_the_caller_gets_the_reply_to_the_original_and_not_that_to_a_copy():
     history.reply(history.deliver(number, copy=True), copy=True, term=2, vote_granted=False)
     assert read(history).handling.reply_term == 2
     handling = read(history.answer(number)).handling
-    assert (handling.is_copy, handling.reply_term, handling.call.is_accepted) == (False, 1, True)
+    assert (handling.is_duplicate, handling.reply_term, handling.call.is_accepted) == (False, 1, True)
     assert [each.is_accepted for each in only_call(history).handlings] == [True, False]
 
 

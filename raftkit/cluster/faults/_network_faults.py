@@ -105,4 +105,4 @@ class Duplicate(_MessageFault):
 
     def _strike(self, random: Random) -> tuple[str, DeliveryPlan]:
         after_ns = random.randint(self.low_ns, self.high_ns)
-        return "will arrive twice", DeliveryPlan(copies_ns=(after_ns,), why="duplicate")
+        return "will arrive twice", DeliveryPlan(duplicates_ns=(after_ns,), why="duplicate")

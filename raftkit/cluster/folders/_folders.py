@@ -8,7 +8,7 @@ from raftkit.cluster._server_state import ServerRecord
 from raftkit.cluster.folders._power_loss import Lost, losses
 from raftkit.cluster.folders._saved import KEPT_CHANGES, SavedFolder
 from raftkit.model import SIZE_LIMITS_UNCHECKED, DiskModel
-from raftkit.model.file_changes import COPY, CrashedFolder, FolderMoment, MadeChange
+from raftkit.model.file_changes import CLONE, CrashedFolder, FolderMoment, MadeChange
 from raftkit.model.files import MOST_BYTES, MOST_NAMES, WRITES, FileChange, FolderImage, FolderOperation
 from raftkit.model.repair import Repair
 from raftkit.simulator import NEVER, random_stream
@@ -113,7 +113,7 @@ class Folders:
 
     def for_copy(self, server: int, files: FolderMoment) -> FolderImage:
         """Return the folder for a copy of a server: the power has failed, and only what was synced is left."""
-        crash = CrashedFolder(server, COPY, NEVER - 1, files, {each.line: [] for each in files.pending}, [])
+        crash = CrashedFolder(server, CLONE, NEVER - 1, files, {each.line: [] for each in files.pending}, [])
         folder = self._servers[server].folder
         last_node = max([folder.last_node if folder else 0, *(each.change.node for each in files.changes)])
         return replace(files.image(*self._repaired(crash)), last_node=max(last_node, files.base.last_node))

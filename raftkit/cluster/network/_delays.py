@@ -72,7 +72,7 @@ class Weather:
         """The fate of a request."""
         if self._random.random() < TWICE:
             fate = replace(
-                fate, copies_ns=(*fate.copies_ns, self._delay(SHORTEST_MS, ROUGH_MS)), why=_why(fate)
+                fate, duplicates_ns=(*fate.duplicates_ns, self._delay(SHORTEST_MS, ROUGH_MS)), why=_why(fate)
             )
         return self._perhaps_late(fate, unreliable=unreliable)
 

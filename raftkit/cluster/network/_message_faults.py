@@ -63,14 +63,14 @@ class DeliveryPlan:
         learns_ns: For a lost one: after how long the caller is told that its call has failed.
             One that is not lost still arrives, but its caller is told so, too.
         delay_ns: How much later than usual it arrives.
-        copies_ns: For each further copy of a request: how long after the first it arrives.
+        duplicates_ns: For each further copy of a request: how long after the first it arrives.
         why: The fault that delays or copies it.
     """
 
     lost: str = ""
     learns_ns: int = 0
     delay_ns: int = 0
-    copies_ns: tuple[int, ...] = ()
+    duplicates_ns: tuple[int, ...] = ()
     why: str = ""
 
 
@@ -238,7 +238,7 @@ class Rules:
     def on_sent(self, message: SentMessage) -> DeliveryPlan:
         """What becomes of a message."""
         delay_ns = learns_ns = 0
-        copies_ns: tuple[int, ...] = ()
+        duplicates_ns: tuple[int, ...] = ()
         whys = []
         for rule in self.in_force:
             fate = rule.on_sent(message)
@@ -248,11 +248,13 @@ class Rules:
                 return fate
             delay_ns += fate.delay_ns
             learns_ns = learns_ns or fate.learns_ns
-            copies_ns += fate.copies_ns
+            duplicates_ns += fate.duplicates_ns
             whys.append(fate.why)
         if not whys:
             return ORDINARY
-        return DeliveryPlan(learns_ns=learns_ns, delay_ns=delay_ns, copies_ns=copies_ns, why=", ".join(whys))
+        return DeliveryPlan(
+            learns_ns=learns_ns, delay_ns=delay_ns, duplicates_ns=duplicates_ns, why=", ".join(whys)
+        )
 
     def on_arrival(self, link: Link) -> str:
         """Why a message does not arrive after all; empty when it does."""

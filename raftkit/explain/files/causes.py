@@ -8,7 +8,7 @@ from raftkit.explain.file_text import change_done, change_text, path_text
 from raftkit.explain.files.losses import Loss, classify, crash_event, next_append, promise
 from raftkit.model import NEVER_SYNCS, Code, ExplanationStep, Failure, SourceLine, seconds
 from raftkit.model.failure_kinds import Trait, has_trait
-from raftkit.model.file_changes import COPY, CrashedFolder, MadeChange
+from raftkit.model.file_changes import CLONE, CrashedFolder, MadeChange
 from raftkit.model.files import FileChange, FolderOperation
 from raftkit.model.paper_rules import PERSISTENCE
 from raftkit.support.paths import FOLDERS_FILE
@@ -289,7 +289,7 @@ def _fate(crash: CrashedFolder, made: MadeChange, is_first: bool | None = None) 
     left, change = crash.left.get(made.line), made.change
     size = sum(len(each.data) for each in left or ())
     what = "this change" if is_first is None else f"only the {'first' if is_first else 'second'}"
-    if crash.incarnation == COPY:
+    if crash.incarnation == CLONE:
         return f"A power loss at the time of the reply would lose {what}"
     how = f"lost {what}" if not left else f"left only {size} B of it"
     if left and size == len(change.data):

@@ -137,6 +137,6 @@ def destroys(change: FileChange) -> bool:
 
 
 def crash_event(history: RunHistory, crash: CrashedFolder) -> Event | None:
-    """Return the event of a crash; None for that of a copy, after the test."""
+    """Return the event of a crash; None for that of a clone, after the test."""
     crashes = (each for each in history.all(ServerCrashed) if each.server == crash.server)
     return next((each for each in crashes if each.incarnation == crash.incarnation), None)

@@ -106,9 +106,9 @@ def last_exchanges(history: RunHistory, follower: int) -> list[Handling]:
 
 
 def _answers_its_leader(handling: Handling) -> bool:
-    """Whether a follower replies to a leader whose term is not over. The reply to a copy is never sent."""
+    """Whether a follower replies to a leader whose term is not over. The reply to a duplicate is never sent."""
     is_from_leader = handling.call.is_append or handling.call.is_snapshot
-    return is_from_leader and not handling.is_copy and not handling.is_outdated
+    return is_from_leader and not handling.is_duplicate and not handling.is_outdated
 
 
 def lagging_follower(context: FailureContext) -> Iterator[Cause]:

@@ -73,7 +73,7 @@ def _term_of_entry(handling: Handling, index: int) -> int | None:
 def term_not_saved(context: FailureContext) -> Iterator[Cause]:
     """Point to the last event in which the failure's server acted in the term that it has not saved.
 
-    The check has found the loss: a copy of the server, started from its saved state, was in a lower term.
+    The check has found the loss: a clone of the server, started from its saved state, was in a lower term.
     """
     history = context.history
     for server in context.failure.servers[:1]:

@@ -15,7 +15,7 @@ from raftkit.explain.cause import (
     with_suspects,
 )
 from raftkit.invariants.texts import field_text
-from raftkit.model import CopyReply, Failure
+from raftkit.model import CloneReply, Failure
 from raftkit.model.paper_rules import TERMS
 from raftkit.trace import Event, Persisted, StateRead
 from raftkit.trace.calls import Call
@@ -100,7 +100,7 @@ def _why_vote_was_forgotten(history: RunHistory, first: _Vote, second: _Vote, te
 def vote_not_kept(context: FailureContext) -> Iterator[Cause]:
     """Point to the vote in the run that its voter does not remember.
 
-    The check has found this after the run: a copy of the voter also voted for a rival. The failure itself says how.
+    The check has found this after the run: a clone of the voter also voted for a rival. The failure itself says how.
     """
     history, vote = context.history, context.last
     if vote is None or (handling := history.handling_of(vote)) is None:
@@ -273,8 +273,8 @@ def _elected_without_majority_cause(
     return with_suspects("elected_without_majority", claim.event, text, suspects, advice, proofs)
 
 
-def vote_of_copy(failure: Failure) -> CopyReply | None:
-    """Describe the second vote, which a copy of the voter gave after the run; None for other failures."""
+def vote_of_clone(failure: Failure) -> CloneReply | None:
+    """Describe the second vote, which a clone of the voter gave after the run; None for other failures."""
     vote = failure.any_evidence.second_vote
     if vote is None:
         return None
@@ -284,4 +284,4 @@ def vote_of_copy(failure: Failure) -> CopyReply | None:
     else:
         start = f"S{voter} voted for S{candidate} again"
     text = f"{start}. Then S{rival} asked it for a vote in term {failure.term}, and S{voter} voted for S{rival} too"
-    return CopyReply(server=voter, peer=rival, text=text)
+    return CloneReply(server=voter, peer=rival, text=text)

@@ -40,7 +40,7 @@ from raftkit.model import INVARIANT_VIOLATION, BugPattern, CodeBasis, Failure, U
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
 from raftkit.trace import Applied, RpcDelivered, RpcFailed, RpcReplied
-from raftkit.trace.copies import Copies
+from raftkit.trace.clones import Clones
 
 STUB = "stub"
 """The name of a cause that is only an empty function or an open To do."""
@@ -51,20 +51,20 @@ MOST_MISTAKES = 50
 """Each excerpt searches the recording. A lab has a few wrong statements, but a forged recording can have hundreds."""
 
 
-def causes_in_recording(failure: Failure, history: History, copies: Copies | None) -> Iterator[Cause]:
+def causes_in_recording(failure: Failure, history: History, clones: Clones | None) -> Iterator[Cause]:
     """Yield the statement at which the failure itself has shown, and then what may have led there."""
     own = own_step(history, failure)
     shown = origin_of(history, own) if own else None
     if shown:
         advice = CHECK_REPLY if is_about_none(failure) and shown.uses_reply else ""
         yield Cause("", (), "", advice, code=shown.code(""), place=shown.step.place)
-    yield _violation(failure, history, shown, copies)
+    yield _violation(failure, history, shown, clones)
 
 
-def _violation(failure: Failure, history: History, shown: Origin | None, copies: Copies | None) -> Cause:
+def _violation(failure: Failure, history: History, shown: Origin | None, clones: Clones | None) -> Cause:
     """Return the most likely reason for a failure, together with the other mistakes of the run."""
     crash_inputs = shown.inputs if shown and has_trait(failure.kind, Trait.RAISED) else ()
-    proof = StepProof(history, failure, copies)
+    proof = StepProof(history, failure, clones)
     steps = violations(history, failure, shown, proof)
     if unwritten := _unwritten(failure, history, steps.cause, crash_inputs):
         cause = _unless_never_run(failure, history, unwritten, steps.cause)

@@ -14,7 +14,7 @@ from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.invariants.witnesses import Witnesses, is_suspicion
 from raftkit.invariants.witnesses.by_harm import harm_done, may_have_harmed
 from raftkit.model import Failure
-from raftkit.trace.copies import Copies
+from raftkit.trace.clones import Clones
 
 PLAIN_FACTS = (
     ViolationKind.LOCK_NOT_RELEASED,
@@ -29,10 +29,10 @@ PLAIN_FACTS = (
 class StepProof:
     """Asks the witnesses of a failed run. The failure is one of them, for the steps that a chain leads to."""
 
-    def __init__(self, history: History, failure: Failure, copies: Copies | None) -> None:
+    def __init__(self, history: History, failure: Failure, clones: Clones | None) -> None:
         self._history = history
         self._failure = failure
-        self._witnesses = Witnesses(history, copies)
+        self._witnesses = Witnesses(history, clones)
         self.doubts = find_doubts(history)
 
     def may_be_blamed(self, violation: Violation) -> bool:

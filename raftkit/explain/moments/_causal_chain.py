@@ -150,7 +150,7 @@ class _Chain:
         if call.is_ballot and call.term == self._term:
             way, text = (
                 (call.target, call.source),
-                f"granted the vote, term {call.term}{_copy_text(handling)}{self._lateness_text(handling)}",
+                f"granted the vote, term {call.term}{_duplicate_note(handling)}{self._lateness_text(handling)}",
             )
             self._say(handling.last_event, text, ("voted", *way), way)
 
@@ -174,7 +174,7 @@ class _Chain:
         ):
             text += ", but persisted nothing before this reply"
         self._tell_entry(call, index)
-        self._say(reply, text + _copy_text(handling), fact, (call.target, call.source))
+        self._say(reply, text + _duplicate_note(handling), fact, (call.target, call.source))
 
     def _tell_entry(self, call: Call, index: int) -> None:
         text = f"AppendEntries, term {call.term}: {entry_text(call, index)}"
@@ -187,6 +187,6 @@ class _Chain:
         return f"its last save was at {at(save)} ({save.state_bytes} bytes)"
 
 
-def _copy_text(handling: Handling) -> str:
+def _duplicate_note(handling: Handling) -> str:
     """Return the remark that a reply is to a duplicate or to a late request; empty if it is not."""
-    return f"; {duplicate_text(handling)}" if handling.is_copy else ""
+    return f"; {duplicate_text(handling)}" if handling.is_duplicate else ""

@@ -74,7 +74,7 @@ def _unanswered_step(history: RunHistory, unanswered: list[Handling]) -> Explana
     """Tell the first request whose handler never returned, and how many more there were."""
     first, call = unanswered[0], unanswered[0].call
     text = f"{request_text(call)}; it arrived, but was never answered"
-    if first.is_copy:
+    if first.is_duplicate:
         text += f"; {duplicate_text(first)}"
     if len(unanswered) > 1:
         text += f"; {len(unanswered) - 1} later messages were not answered either"

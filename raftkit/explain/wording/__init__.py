@@ -8,7 +8,7 @@ A new kind of event also needs its topic in ``raftkit/report/log_view/step_lines
 ``raftkit/report/timeline/page/events.js``.
 """
 
-from raftkit.explain.wording._brief_calls import brief_reply, brief_request, copy_text
+from raftkit.explain.wording._brief_calls import brief_reply, brief_request, duplicate_mark
 from raftkit.explain.wording._calls import (
     candidate_log_text,
     duplicate_text,
@@ -28,7 +28,7 @@ __all__ = [
     "brief_request",
     "brief_text",
     "candidate_log_text",
-    "copy_text",
+    "duplicate_mark",
     "duplicate_text",
     "event_text",
     "held_text",

@@ -51,7 +51,7 @@ def brief_reply(handling: Handling) -> tuple[str, bool]:
     return ", ".join(said), is_yes is not False and not handling.is_outdated
 
 
-def copy_text(call: Call) -> str:
+def duplicate_mark(call: Call) -> str:
     """Return a request that arrives once more, or after its call has failed."""
     how = "duplicate of" if call.is_duplicated else "late"
     return f"{how} {brief_request(call)} (sent at t={seconds(call.sent_ns)})"

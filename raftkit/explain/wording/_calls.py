@@ -109,7 +109,7 @@ def call_event_text(event: CallEvent, call: Call, handling: Handling | None, ser
     """``S0 → S1  RequestVote, term 1, empty log``."""
     source, target = machine_name(call.source, servers), machine_name(call.target, servers)
     there, back = f"{source} → {target}  ", f"{target} → {source}  "
-    copy = f"; {duplicate_text(handling)}" if handling and handling.is_copy else ""
+    copy = f"; {duplicate_text(handling)}" if handling and handling.is_duplicate else ""
     match event:
         case RpcSent():
             return there + request_text(call)

@@ -79,7 +79,7 @@ def torn_saves(history: History) -> Iterator[Violation]:
             f"{old.base}. It trimmed the log only afterwards, so a restart could load a snapshot and a log that do not "
             "match"
         )
-        # A server that knows where its snapshot ends can finish the cut at a restart. Then its copy has that entry.
+        # A server that knows where its snapshot ends can finish the cut at a restart. Then its clone has that entry.
         promise = Promise(kind=PromiseKind.ENTRY, server=save.server, term=new.base_term or 0, index=new.base)
         step = _save_and_later_cut(history, save)
         yield Violation(

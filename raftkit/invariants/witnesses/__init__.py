@@ -14,11 +14,11 @@ Every addition must keep these invariants:
 
 1. The evidence does not come from the server's fields, or one misreading would confirm itself. The suspicion says where
    to look: at which server, time, term or entries. The answer comes from the trace, a clone, or a failed check.
-2. Doubt confirms nothing. If a message that matters cannot be read, a clone does not answer, or ``MOST_COPIES`` is used
+2. Doubt confirms nothing. If a message that matters cannot be read, a clone does not answer, or ``MOST_CLONES`` is used
    up, that witness returns the empty string. A missed bug is better than a false accusation. One case needs no answer
    from a clone: the trace shows that the server did not save at all between receiving a value and promising it.
 3. The evidence is about the suspected step: the same server, term or entries. Some other mistake in the run does not
-   count. This is why ``CopyWitness.of_log`` also tests the save before the step.
+   count. This is why ``CloneWitness.of_log`` also tests the save before the step.
 4. A witness only confirms. It returns a sentence for the report, and never makes a suspicion or changes the trace.
 5. ``is_suspicion`` alone says which steps need a witness. A new ``ViolationKind`` about logs, saves or leaders must
    join one of the sets below, or it is reported without evidence.
@@ -37,12 +37,12 @@ from raftkit.invariants.rules.requests import COMMIT, TERM
 from raftkit.invariants.rules.votes import term_meant
 from raftkit.invariants.violation import Violation
 from raftkit.invariants.violation_kinds import ViolationKind
-from raftkit.invariants.witnesses.by_copy import CopyWitness
+from raftkit.invariants.witnesses.by_clone import CloneWitness
 from raftkit.invariants.witnesses.by_harm import second_leader
 from raftkit.invariants.witnesses.by_messages import MessageWitness, first_claims, too_few_votes, two_votes
 from raftkit.invariants.witnesses.vote_guards import may_have_vote_guard
 from raftkit.model import paper_rules as paper
-from raftkit.trace.copies import Copies
+from raftkit.trace.clones import Clones
 
 _OF_LEADERS = frozenset(
     {ViolationKind.STAYED_LEADER, ViolationKind.ACTED_AS_LEADER, ViolationKind.ELECTED_WITHOUT_MAJORITY}
@@ -81,14 +81,14 @@ def is_suspicion(violation: Violation) -> bool:
 
 
 class Witnesses:
-    """Those of one run. Without ``copies``, no copy of a server can be started."""
+    """Those of one run. Without ``clones``, no clone of a server can be started."""
 
-    def __init__(self, history: History, copies: Copies | None) -> None:
+    def __init__(self, history: History, clones: Clones | None) -> None:
         self._history = history
         self._trace = history.trace
         self._messages = MessageWitness(history.trace)
-        self._copy = CopyWitness(
-            history.trace, copies, empty_index=-1 if history.layout.begins_at_zero else 0
+        self._clone = CloneWitness(
+            history.trace, clones, empty_index=-1 if history.layout.begins_at_zero else 0
         )
 
     def proof_of_violation(self, violation: Violation) -> str:
@@ -107,23 +107,23 @@ class Witnesses:
     def testimony(self, violation: Violation, *, only_unsafe: bool = False) -> str:
         """Return in one sentence what supports a suspicion; empty if nothing does."""
         if violation.trial is not None:
-            return self._copy.of_save(violation, violation.trial, only_unsafe=only_unsafe)
+            return self._clone.of_save(violation, violation.trial, only_unsafe=only_unsafe)
         if violation.kind is ViolationKind.VOTE_CLEARED:
             # The guard may be where no recording sees it, as in a closure.
             return "" if only_unsafe else self._of_unsaved_clearing
         of_leader = self._of_leader(violation)
         if of_leader or violation.kind in _OF_LEADERS:
             return of_leader
-        return self._messages.of_log(violation, only_unsafe=only_unsafe) or self._copy.of_log(violation)
+        return self._messages.of_log(violation, only_unsafe=only_unsafe) or self._clone.of_log(violation)
 
     def has_cleared(self, violation: Violation) -> bool:
         """Whether a clone has shown that a suspected step loses nothing."""
-        return violation.trial is not None and self._copy.has_cleared(violation, violation.trial)
+        return violation.trial is not None and self._clone.has_cleared(violation, violation.trial)
 
     @cached_property
     def _of_unsaved_clearing(self) -> str:
         """No disk has the cleared vote. So a clone and the source must show that ``votedFor`` is the only guard."""
-        if may_have_vote_guard(self._history) or not self._copy.grants_free_vote:
+        if may_have_vote_guard(self._history) or not self._clone.grants_free_vote:
             return ""
         return "a clone without a vote in its term grants one, and no other field guards the vote"
 

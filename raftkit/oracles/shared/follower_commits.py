@@ -94,7 +94,7 @@ def _is_handling(record: Record, follower: int, index: int, term: int) -> bool:
     """Whether a follower has yet to answer a request that reaches an index. It may apply before it replies."""
     for call in record.calls.values():
         if call.target == follower and call.append and call.term == term and call.append.last_index >= index:
-            is_running = call.reply is None or call.copies_under_way > 0
+            is_running = call.reply is None or call.duplicates_under_way > 0
             if call.delivered_at >= 0 and is_running:
                 return True
     return False

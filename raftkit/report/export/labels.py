@@ -2,7 +2,7 @@
 
 import sys
 
-from raftkit.explain.wording import brief_reply, brief_request, brief_text, copy_text, safe
+from raftkit.explain.wording import brief_reply, brief_request, brief_text, duplicate_mark, safe
 from raftkit.model import machine_name
 from raftkit.trace import (
     Connected,
@@ -52,7 +52,7 @@ class Labels:
         if call is None:
             request = safe(event.method)
         else:
-            request = copy_text(call) if handling and handling.is_copy else brief_request(call)
+            request = duplicate_mark(call) if handling and handling.is_duplicate else brief_request(call)
         source, target = self.name(event.source), f"S{event.target}"
         match event:
             case RpcSent():

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from weakref import WeakKeyDictionary
 
-from raftkit.explain.wording import brief_reply, brief_request, copy_text, safe
+from raftkit.explain.wording import brief_reply, brief_request, duplicate_mark, safe
 from raftkit.model import MS, SECOND
 from raftkit.report.log_view.lifelines import Lifelines
 from raftkit.report.log_view.line import Line, LineStyle, join, may_grow
@@ -119,7 +119,7 @@ class _Story:
                 call, _request_line(call), self._lives.between(call.source, call.target) or "on its way"
             )
             return
-        if handling is not None and handling.is_copy:
+        if handling is not None and handling.is_duplicate:
             self._note_copy(event, handling)
             return
         waiting = self._open[call]
@@ -145,7 +145,9 @@ class _Story:
     def _note_copy(self, event: Event, handling: Handling) -> None:
         """A copy of a request has a line of its own, where it arrives."""
         if type(event) is RpcDelivered:
-            line = replace(_request_line(handling.call), at_ns=event.at_ns, text=copy_text(handling.call))
+            line = replace(
+                _request_line(handling.call), at_ns=event.at_ns, text=duplicate_mark(handling.call)
+            )
             self._begin(handling, line, "handler runs")
         elif waiting := self._open.get(handling):
             answer, is_good = brief_reply(handling)

@@ -22,7 +22,7 @@ from raftkit.trace import Event, read_trace
 if TYPE_CHECKING:
     from raftkit.explain.failed_run import Variations
     from raftkit.invariants.recording.records import Recording
-    from raftkit.trace.copies import Copies
+    from raftkit.trace.clones import Clones
 
 _fork_of = once_for_each_lab(fork_of)
 
@@ -33,7 +33,7 @@ def explained(
     variations: "Variations | None" = None,
     recording: "Recording | None" = None,
     events: list[Event] | None = None,
-    copies: "Copies | None" = None,
+    clones: "Clones | None" = None,
 ) -> Result:
     """Return a result with the explanation of its failure. The states of a recording are written beside the trace."""
     failure, package = result.failure, go_package(request.location, request.mode)
@@ -67,7 +67,7 @@ def explained(
             recording,
             go_package=package,
             variations=variations if events else None,
-            copies=copies,
+            clones=clones,
         )
         if recording is not None:
             from raftkit.explain.instrumented.recorded_changes import changes_of

@@ -35,14 +35,14 @@ class RuleChecker:
         """Give a run to the oracles, and to the invariants if it has recorded those.
 
         Args:
-            run_program: Starts a copy of a server from its disk, if a suspicion needs that witness.
+            run_program: Starts a clone of a server from its disk, if a suspicion needs that witness.
             seeks_stall: Whether to look, too, for something that was overdue at the end.
 
         Raises:
             SourceChanged: The lab is no longer that of the program.
         """
         # These are slow to import.
-        from raftkit.runner.gotest.tracing.copies import taps_of
+        from raftkit.runner.gotest.tracing.clones import taps_of
         from raftkit.runner.gotest.tracing.rule_check import check_rules
 
         def rerun(**changes: Any) -> "list[Tap]":

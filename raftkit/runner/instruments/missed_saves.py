@@ -1,4 +1,4 @@
-"""Asks a copy of a server before a missed save fails a test. ``judging/missed_saves.py`` has the rule."""
+"""Asks a clone of a server before a missed save fails a test. ``judging/missed_saves.py`` has the rule."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -11,10 +11,10 @@ from raftkit.oracles import Record
 from raftkit.runner.instruments.instrument import Instrument
 from raftkit.runner.judging.judgement import Judgement
 from raftkit.runner.judging.missed_saves import with_witness
-from raftkit.runner.side_runs.restarted_copy import Disk
+from raftkit.runner.side_runs.restarted_clone import Disk
 from raftkit.runner.side_runs.saved_disks import ask_for_votes
 from raftkit.runner.simulated_run import SimulatedRun
-from raftkit.trace.copies import Numbers
+from raftkit.trace.clones import Numbers
 
 
 class MissedSaves(Instrument):
@@ -45,7 +45,7 @@ class MissedSaves(Instrument):
         return Judgement(judgement.verdict, failure)
 
     def ask(self, server: int, line: int, method: str, requests: Sequence[Numbers]) -> list[Any]:
-        """Return the replies of a copy that starts from a server's disk."""
+        """Return the replies of a clone that starts from a server's disk."""
         # Most oracles end the run before its server saves again. The others have asked to keep a disk.
         disk = self._kept_disks.get((server, line)) or self._run.cluster.saved(server)
         return ask_for_votes(self._run, server, disk, requests)

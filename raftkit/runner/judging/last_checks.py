@@ -2,7 +2,7 @@
 
 Invariants: the oracles' last objections come first, so a broken rule fails even a run that is vacuous otherwise. A run
 that has tested nothing passes only where the course's own tester would pass it, and then gets a warning. The checks
-that kill the servers or start copies come last, and a debugged or checked run leaves them out.
+that kill the servers or start clones come last, and a debugged or checked run leaves them out.
 """
 
 from dataclasses import replace
@@ -46,9 +46,9 @@ def _accept_fixed_first_leader(run: SimulatedRun) -> None:
     facts = run.oracle_runner.facts
     if facts.unelected_leader is None:
         return
-    # A debugger would stop in the copies, and a checked run has passed already.
-    skips_copies = isinstance(run.request.purpose, ForDebugger | ForCheck)
-    if skips_copies or is_fixed_leader(*facts.unelected_leader, run.test.servers, side_run_of(run)):
+    # A debugger would stop in the clones, and a checked run has passed already.
+    skips_clones = isinstance(run.request.purpose, ForDebugger | ForCheck)
+    if skips_clones or is_fixed_leader(*facts.unelected_leader, run.test.servers, side_run_of(run)):
         facts.missing.clear()
 
 
@@ -59,8 +59,8 @@ def _is_judged_as_by_course(run: SimulatedRun) -> bool:
 
 
 def _failure_of_servers(run: SimulatedRun) -> Failure | None:
-    """Kill the servers, and ask copies of them what they have saved."""
-    # A debugger would stop in the copies, and a checked run has had its verdict already.
+    """Kill the servers, and ask clones of them what they have saved."""
+    # A debugger would stop in the clones, and a checked run has had its verdict already.
     if isinstance(run.request.purpose, ForDebugger | ForCheck):
         return None
     if run.request.mode.oracles is OracleSet.ALL:

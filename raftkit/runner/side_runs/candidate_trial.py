@@ -6,20 +6,20 @@ not show when the handler ran, so either of these may have happened:
 - The server began the term itself and voted for itself. Then the handler ran, and gave a second vote.
 - The handler ran first. A late thread of an earlier election then sent the new term, and the server never stood in it.
 
-So a copy of the server starts alone, where it must begin a term itself, and then gets the request in that term.
+So a clone of the server starts alone, where it must begin a term itself, and then gets the request in that term.
 """
 
 import msgspec
 
 from raftkit.model import Failure, seconds
 from raftkit.model.evidence import Evidence
-from raftkit.runner.side_runs.restarted_copy import Disk, Request, RestartedCopy
+from raftkit.runner.side_runs.restarted_clone import Disk, Request, RestartedClone
 from raftkit.trace.calls import Call
 from raftkit.trace.messages import key_of
 
 
 class GrantedVote(msgspec.Struct, frozen=True, kw_only=True):
-    """A vote for another server, with all that is needed to ask a copy of the voter again.
+    """A vote for another server, with all that is needed to ask a clone of the voter again.
 
     Attributes:
         call: The request as the trace shows it.
@@ -36,7 +36,7 @@ class GrantedVote(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def double_vote(vote: GrantedVote, asked_ns: int) -> Failure:
-    """Return the failure of a voter whose copy has granted this request while it was a candidate.
+    """Return the failure of a voter whose clone has granted this request while it was a candidate.
 
     ``asked_ns`` is when the voter itself first asked for votes in that term.
     """
@@ -55,8 +55,8 @@ def double_vote(vote: GrantedVote, asked_ns: int) -> Failure:
     )
 
 
-def votes_as_candidate(vote: GrantedVote, side_run: RestartedCopy) -> bool | None:
-    """Return whether a copy that asks for votes grants the request in the same term; None if that does not show."""
+def votes_as_candidate(vote: GrantedVote, side_run: RestartedClone) -> bool | None:
+    """Return whether a clone that asks for votes grants the request in the same term; None if that does not show."""
 
     def own_term() -> int | None:
         return next((call.ballot.term for call in side_run.sent if call.ballot is not None), None)
@@ -65,7 +65,7 @@ def votes_as_candidate(vote: GrantedVote, side_run: RestartedCopy) -> bool | Non
         side_run.start(vote.voter, vote.disk)
         side_run.wait(lambda: own_term() is not None)
         if (term := own_term()) is not None:
-            # The disk may have the vote's term already. Then the copy stands in a later one, and is asked in that.
+            # The disk may have the vote's term already. Then the clone stands in a later one, and is asked in that.
             term_field = key_of(vote.call.request.args, "term")
             numbers = None if term == vote.term else {term_field: term}
             side_run.ask(vote.candidate, vote.voter, vote.request, numbers)

@@ -1,7 +1,7 @@
 """Decides whether a first leader that had no election was safe without one.
 
 It is, if all servers begin with their votes for it, because then no candidate ever stands in its term. A run does not
-show that: the leader's first message may only have come before any election timeout. So new copies of the other servers
+show that: the leader's first message may only have come before any election timeout. So new clones of the other servers
 start without the leader, and show in which term they stand.
 """
 
@@ -9,11 +9,11 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from raftkit.model import Failure
-from raftkit.runner.side_runs.restarted_copy import RestartedCopy
+from raftkit.runner.side_runs.restarted_clone import RestartedClone
 from raftkit.trace.calls import Call
 
 
-def with_rival(unelected: Failure, servers: int, side_run: RestartedCopy) -> Failure | None:
+def with_rival(unelected: Failure, servers: int, side_run: RestartedClone) -> Failure | None:
     """Return the failure of an unelected leader, if another server stands in its term or an earlier one."""
     leader, term = unelected.servers[0], unelected.term
     assert term is not None
@@ -27,7 +27,7 @@ def with_rival(unelected: Failure, servers: int, side_run: RestartedCopy) -> Fai
     return replace(unelected, witness=witness)
 
 
-def is_fixed_leader(leader: int, term: int, servers: int, side_run: RestartedCopy) -> bool:
+def is_fixed_leader(leader: int, term: int, servers: int, side_run: RestartedClone) -> bool:
     """Whether the other servers stand only in later terms, and one of them becomes the leader.
 
     In a cluster of two, the other server cannot win alone, so it only has to stand.
@@ -41,7 +41,7 @@ def is_fixed_leader(leader: int, term: int, servers: int, side_run: RestartedCop
 
 
 def _requests_without(
-    leader: int, servers: int, side_run: RestartedCopy, *, until: Callable[[Call], bool]
+    leader: int, servers: int, side_run: RestartedClone, *, until: Callable[[Call], bool]
 ) -> list[Call]:
     """Start the other servers, and return what they send, up to the request that is waited for."""
 

@@ -39,7 +39,7 @@ def rerun_failure(request: RunRequest, result: Result) -> Result:
     except InvalidRecording:
         return without_line(result, "left a recording that cannot be read")
     is_same_run = again.trace_digest == result.trace_digest or collector.digest.matches(result.trace_file)
-    return explained(result, request, recording=recording, copies=disks) if is_same_run else again
+    return explained(result, request, recording=recording, clones=disks) if is_same_run else again
 
 
 def _rerun_for_violation(request: RunRequest, purpose: ForExplanation, result: Result) -> Result:

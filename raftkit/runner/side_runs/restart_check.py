@@ -1,4 +1,4 @@
-"""Checks that a server had saved what it promised: a copy is started from its saved state, and asked.
+"""Checks that a server had saved what it promised: a clone is started from its saved state, and asked.
 
 A save between a request and its reply may hold the new term and not the vote, or the log without its
 newest entries; no event tells. So the last promises of a run are tried once the test has passed, as if
@@ -17,7 +17,7 @@ from raftkit.cluster.raft_group import RaftGroup
 from raftkit.model import Failure, seconds
 from raftkit.oracles import Record, TakesByKind
 from raftkit.runner.side_runs.candidate_trial import GrantedVote, double_vote, votes_as_candidate
-from raftkit.runner.side_runs.restarted_copy import Disk, Request, RestartedCopy
+from raftkit.runner.side_runs.restarted_clone import Disk, Request, RestartedClone
 from raftkit.runner.side_runs.vote_trial import Vote, find_forgotten_vote
 from raftkit.trace import RpcDelivered, RpcReplied
 from raftkit.trace.calls import Call
@@ -132,9 +132,9 @@ class Promises(TakesByKind):
                 del self._granted[key]
         self._granted.setdefault((vote.voter, vote.term), vote)
 
-    def find_broken(self, new_side_run: Callable[[], RestartedCopy]) -> Failure | None:
+    def find_broken(self, new_side_run: Callable[[], RestartedClone]) -> Failure | None:
         """Return the failure of a server that has voted twice or, in a test with restarts, forgets a promise."""
-        # Where members change, the copy may be no voter in its own configuration, and need not vote for itself.
+        # Where members change, the clone may be no voter in its own configuration, and need not vote for itself.
         if self._record.configurations is None:
             for key, asked_ns in islice(self._record.doubtful_votes.items(), TRIED):
                 granted = self._granted.get(key)
@@ -166,7 +166,7 @@ class Promises(TakesByKind):
         return self._record.reader.reply_forms.is_sure(call, call.reply.reply, is_yes=True)
 
 
-def _accepts(success: Success, disk: Disk, side_run: RestartedCopy) -> bool | None:
+def _accepts(success: Success, disk: Disk, side_run: RestartedClone) -> bool | None:
     """Whether the follower takes the leader's next message, from this disk; None when it does not say."""
 
     def main() -> None:

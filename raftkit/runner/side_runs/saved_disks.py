@@ -1,4 +1,4 @@
-"""Starts copies of a test's servers from what these have saved, and hands them requests for votes."""
+"""Starts clones of a test's servers from what these have saved, and hands them requests for votes."""
 
 from bisect import bisect_right
 from collections import defaultdict
@@ -12,15 +12,15 @@ from raftkit.cluster.raft_group import RaftGroup
 from raftkit.model import MS
 from raftkit.oracles import Record
 from raftkit.runner.instruments.instrument import Instrument
-from raftkit.runner.side_runs.restarted_copy import Disk, RestartedCopy
+from raftkit.runner.side_runs.restarted_clone import Disk, RestartedClone
 from raftkit.runner.simulated_run import SimulatedRun
 from raftkit.trace import Event, Persisted, ServerCreated
-from raftkit.trace.copies import Numbers
+from raftkit.trace.clones import Numbers
 
 MOST_BYTES = 64 << 20
 """Of all saves together. Later ones are not kept."""
 QUICK_LOOK_NS = MS
-"""All questions should have their answers before the copy's own election timeout."""
+"""All questions should have their answers before the clone's own election timeout."""
 
 
 class SavedDisks(Instrument):
@@ -43,34 +43,34 @@ class SavedDisks(Instrument):
         self._disks[event.server].append((cluster.trace.lines, disk))
 
     def ask(self, server: int, line: int, method: str, requests: Sequence[Numbers]) -> list[Any]:
-        """Return the replies of a copy that starts from the disk which a server had at a line of the trace."""
+        """Return the replies of a clone that starts from the disk which a server had at a line of the trace."""
         disks = self._disks[server]
         count = bisect_right(disks, line, key=lambda each: each[0])
         disk = disks[count - 1][1] if count else None
         return [] if disk is None else ask_for_votes(self._run, server, disk, requests)
 
 
-def side_run_of(run: SimulatedRun) -> RestartedCopy:
-    """Return a new side run for copies of a run's servers."""
-    return RestartedCopy(run.request, run.test, run.group, run.oracle_runner.record.reader)
+def side_run_of(run: SimulatedRun) -> RestartedClone:
+    """Return a new side run for clones of a run's servers."""
+    return RestartedClone(run.request, run.test, run.group, run.oracle_runner.record.reader)
 
 
 def ask_for_votes(run: SimulatedRun, server: int, disk: Disk, requests: Sequence[Numbers]) -> list[Any]:
-    """Return the replies of a copy that starts from a disk, up to the first request that it does not answer."""
+    """Return the replies of a clone that starts from a disk, up to the first request that it does not answer."""
     ballot = run.promises.ballot
     if ballot is None or run.edition.is_app:  # an app's request is bytes on a connection
         return []
-    copy = side_run_of(run)
+    clone = side_run_of(run)
     sender = next(other for other in range(run.test.servers) if other != server)
 
     def main() -> None:
-        copy.start(server, disk)
+        clone.start(server, disk)
         for numbers in requests:
-            own_numbers = copy.cluster.network.names.own_vote_numbers(numbers)
-            if own_numbers is None or not copy.ask(sender, server, ballot, own_numbers, QUICK_LOOK_NS):
+            own_numbers = clone.cluster.network.names.own_vote_numbers(numbers)
+            if own_numbers is None or not clone.ask(sender, server, ballot, own_numbers, QUICK_LOOK_NS):
                 break
 
-    with closing(copy.trace):
-        copy.run(main)
-    # A copy that stands for election at once has a new term and a vote, whatever its disk had.
-    return [] if copy.sent else copy.replies
+    with closing(clone.trace):
+        clone.run(main)
+    # A clone that stands for election at once has a new term and a vote, whatever its disk had.
+    return [] if clone.sent else clone.replies

@@ -1,7 +1,7 @@
-"""Whether a voter keeps its vote: copies of it are asked again, after a restart and without one.
+"""Whether a voter keeps its vote: clones of it are asked again, after a restart and without one.
 
 A voter that votes again after a restart need not have failed to save. It may vote twice in any case, or lose on reading
-what it had saved. So copies are asked in more than one way, until one reason is left.
+what it had saved. So clones are asked in more than one way, until one reason is left.
 """
 
 from collections.abc import Callable
@@ -12,7 +12,7 @@ import msgspec
 from raftkit.model import MS, Failure, seconds
 from raftkit.model.evidence import Evidence, SecondVote
 from raftkit.runner.side_runs.candidate_trial import GrantedVote
-from raftkit.runner.side_runs.restarted_copy import Disk, RestartedCopy
+from raftkit.runner.side_runs.restarted_clone import Disk, RestartedClone
 from raftkit.trace import Event, RpcReplied, RpcSent
 from raftkit.trace.calls import Call, read_request
 
@@ -32,7 +32,7 @@ class Vote(GrantedVote, frozen=True, kw_only=True):
     disks: dict[int, Disk]
 
 
-def find_forgotten_vote(vote: Vote, new_side_run: Callable[[], RestartedCopy]) -> Failure | None:
+def find_forgotten_vote(vote: Vote, new_side_run: Callable[[], RestartedClone]) -> Failure | None:
     """The failure of a voter that votes for another in the same term, once it has restarted."""
     for head_start_ms in HEAD_START_MS:
         restarted = _election(vote, head_start_ms, new_side_run(), vote.disks[vote.voter])
@@ -58,7 +58,7 @@ class _Election(msgspec.Struct):
 
 
 def _election(
-    vote: Vote, head_start_ms: int, side_run: RestartedCopy, disk: Disk, *, votes_first: bool = False
+    vote: Vote, head_start_ms: int, side_run: RestartedClone, disk: Disk, *, votes_first: bool = False
 ) -> _Election:
     """Let the rival ask the voter, which starts from this disk; ``votes_first``: after the candidate has its vote."""
     cluster, result = side_run.cluster, _Election()
@@ -113,7 +113,7 @@ def _election(
 
 
 def _forgotten_vote(
-    vote: Vote, head_start_ms: int, restarted: _Election, new_side_run: Callable[[], RestartedCopy]
+    vote: Vote, head_start_ms: int, restarted: _Election, new_side_run: Callable[[], RestartedClone]
 ) -> Failure:
     """Why a voter votes again: it always does, does not save its vote, or does not read it back."""
     running = _election(vote, head_start_ms, new_side_run(), vote.disk, votes_first=True)
@@ -121,7 +121,7 @@ def _forgotten_vote(
         return _votes_twice(vote, is_about_zero=vote.candidate == 0 and bool(running.is_kept))
     other = _election(vote, head_start_ms, new_side_run(), vote.disk)
     saved = vote.disks[vote.voter]
-    # What it saves depends on whom it votes for, and a copy with the same vote saves the same: no save was left out.
+    # What it saves depends on whom it votes for, and a clone with the same vote saves the same: no save was left out.
     if other.is_granted and other.disk != saved and running.disk == saved:
         return _vote_not_read(vote, is_about_zero=vote.candidate == 0 and bool(restarted.is_kept))
     if other.is_granted and other.disk != saved:  # the saved state may have the vote, or not

@@ -34,7 +34,7 @@ class Call(msgspec.Struct, eq=False, weakref=True):
         may_bring_data: Whether a request that cannot be read has room for entries or a snapshot.
         is_probe: Whether a server sends it to itself, in a term in which it neither stands nor leads.
         is_duplicated: Whether the network has made a copy of the request.
-        copies_under_way: How many copies of the request may still arrive, or are being handled.
+        duplicates_under_way: How many copies of the request may still arrive, or are being handled.
         delivered_at: ``CallReader.now`` when the request or a copy of it first arrived; -1 until then.
         delivered_ns: The same moment in virtual time.
         reply: The reply that was sent. The replies to copies are not sent: only their ``Handling`` has them.
@@ -60,7 +60,7 @@ class Call(msgspec.Struct, eq=False, weakref=True):
     may_bring_data: bool = False
     is_probe: bool = False
     is_duplicated: bool = False
-    copies_under_way: int = 0
+    duplicates_under_way: int = 0
     delivered_at: int = -1
     delivered_ns: int = 0
     reply: RpcReplied | None = None
@@ -211,7 +211,7 @@ class Call(msgspec.Struct, eq=False, weakref=True):
     @property
     def original(self) -> "Handling | None":
         """The handling of the request itself, and not of a copy. Only a ``TraceHistory`` keeps it."""
-        return next((handling for handling in self.handlings if not handling.is_copy), None)
+        return next((handling for handling in self.handlings if not handling.is_duplicate), None)
 
     # -- what a reply to it means --------------------------------------------------
 
@@ -251,7 +251,8 @@ class Handling(msgspec.Struct, eq=False, weakref=True):
 
     Attributes:
         delivery: The arrival of the request; its sending, if the trace shows a reply but no arrival.
-        is_copy: Whether the request is a duplicate, or arrives after its call has failed. The reply is then not sent.
+        is_duplicate: Whether the request is a duplicate, or arrives after its call has failed. The reply is then not
+            sent.
         reply: The event at which the handler returned; None while it runs.
         reply_term: The term in the reply.
         is_accepted: Whether the reply grants the vote, or accepts the entries. None for requests of other kinds.
@@ -259,7 +260,7 @@ class Handling(msgspec.Struct, eq=False, weakref=True):
 
     call: Call
     delivery: RpcDelivered | RpcSent
-    is_copy: bool
+    is_duplicate: bool
     reply: RpcReplied | None = None
     reply_term: int | None = None
     is_accepted: bool | None = None

@@ -180,15 +180,15 @@ def test_a_doubled_request_runs_its_handler_twice_and_is_answered_once() -> None
     seen: list[tuple[int, bool]] = []
 
     def note(net: Net, call: RpcCall) -> None:
-        seen.append((net.kernel.now_ns, call.is_copy))
+        seen.append((net.kernel.now_ns, call.is_duplicate))
         net.reply(call)
 
     net = Net(handler=note)
-    strike(net, MessageFilter(is_reply=False), DeliveryPlan(copies_ns=(20 * MS,), why="duplicate"))
+    strike(net, MessageFilter(is_reply=False), DeliveryPlan(duplicates_ns=(20 * MS,), why="duplicate"))
     net.send(0, 1)
     net.run()
-    (first, is_copy), (second, is_other) = seen
-    assert (is_copy, is_other) == (False, True)
+    (first, is_duplicate), (second, is_other) = seen
+    assert (is_duplicate, is_other) == (False, True)
     assert second - first == 20 * MS
     assert [event.until_ns for event in net.of(RpcDuplicated)] == [second]
     assert [event.copy for event in net.of(RpcDelivered)] == [False, True]
@@ -199,7 +199,7 @@ def test_a_doubled_request_runs_its_handler_twice_and_is_answered_once() -> None
 def test_a_copy_whose_server_is_gone_disturbs_nobody() -> None:
     """Its call has long been answered."""
     net = Net()
-    strike(net, MessageFilter(is_reply=False), DeliveryPlan(copies_ns=(20 * MS,), why="duplicate"))
+    strike(net, MessageFilter(is_reply=False), DeliveryPlan(duplicates_ns=(20 * MS,), why="duplicate"))
     net.send(0, 1)
     net.run(10 * MS)
     net.network.detach(1)

@@ -43,7 +43,7 @@ class WatchedRun:
     result: Result
     events: list[Event]
     recording: Recording
-    copies: SavedDisks | None = None
+    clones: SavedDisks | None = None
 
     def history(self) -> History:
         return History(self.recording, RunHistory(self.events))
@@ -51,13 +51,13 @@ class WatchedRun:
     def blamed(self) -> Failure:
         """Return the run's failure as ``blame`` explains it."""
         assert self.result.failure, f"the run has not failed: {self.result.verdict}"
-        return explain(self.result, self.events, self.recording, copies=self.copies)[0].failure
+        return explain(self.result, self.events, self.recording, clones=self.clones)[0].failure
 
     def found_in_recording(self) -> Cause:
         """Return what the recording shows, whether the report calls that the cause or a hint."""
         from_trace = explain(self.result, self.events)[0].failure
         history = History(without_asides(self.recording), RunHistory(self.events))
-        return [*causes_in_recording(from_trace, history, self.copies)][-1]
+        return [*causes_in_recording(from_trace, history, self.clones)][-1]
 
 
 def watch(

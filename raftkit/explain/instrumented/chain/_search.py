@@ -41,7 +41,7 @@ class Chains:
 
     Args:
         may_be_blamed: Whether a step may be a link. It is asked only about steps that would be one, since it may start
-            a copy of a server.
+            a clone of a server.
 
     Attributes:
         forbidden: The steps that are more than delays, the earliest first.

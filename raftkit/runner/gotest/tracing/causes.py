@@ -88,7 +88,7 @@ def explained_in_raft(
         if recording is None:
             own = replace(own, watch_note="the rerun to find the faulty line recorded nothing about Raft")
         explained, states = explain(
-            replace(result, failure=own), seen, recording, go_package=package, copies=written.copies(events)
+            replace(result, failure=own), seen, recording, go_package=package, clones=written.clones(events)
         )
         assert explained.failure is not None
         tries.append((explained.failure, check, explained, states, seen))
@@ -179,7 +179,7 @@ def explained_rule(
     seen = [*events[: objection.line], TestEnded(events[objection.line - 1].at_ns, "failed", result.reason)]
     recording = recording_of(written, objection.line)
     explained, states = explain(
-        replace(result, failure=failure), seen, recording, go_package=package, copies=written.copies(events)
+        replace(result, failure=failure), seen, recording, go_package=package, clones=written.clones(events)
     )
     if events[-1].at_ns > seen[-1].at_ns + AFTER_RULE_NS:  # else a second reading would add next to nothing
         recording = recording_of(written, len(events) - 1)

@@ -25,7 +25,7 @@ def find_violations(written: WrittenTrace, events: Sequence[Event]) -> RuleCheck
         return RuleCheck(
             blind_spot="the run left no recording of Raft's fields", skipped_checks=SKIPPED_FIELDS
         )
-    check = check_fields(recording, seen, written.copies(seen))
+    check = check_fields(recording, seen, written.clones(seen))
     steps = [
         replace(each, evidence=replace(each.any_evidence, checked_until_ns=seen[-1].at_ns))
         for each in map(failure_of_step, check.steps)

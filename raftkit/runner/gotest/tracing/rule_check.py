@@ -10,7 +10,7 @@ from raftkit.runner.child.client import RunCancelled
 from raftkit.runner.gotest.check_names import all_checks
 from raftkit.runner.gotest.process import ProcessResult
 from raftkit.runner.gotest.rule_findings import RuleCheck
-from raftkit.runner.gotest.tracing.copies import Rerun
+from raftkit.runner.gotest.tracing.clones import Rerun
 from raftkit.runner.gotest.tracing.field_check import SKIPPED_FIELDS, find_violations
 from raftkit.runner.gotest.tracing.stalls import find_stall, has_late_pause
 from raftkit.runner.gotest.tracing.tap_reader import NoTrace, TapReader

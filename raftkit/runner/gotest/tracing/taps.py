@@ -77,7 +77,7 @@ class SavedDisk(Tap):
 
 
 class CopyReplied(Tap):
-    """What a copy of a server has answered, in a run that is made only to ask it."""
+    """What a clone of a server has answered, in a run that is made only to ask it."""
 
     reply: Any
 

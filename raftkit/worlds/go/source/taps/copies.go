@@ -8,7 +8,7 @@ import (
 	recorder "RAFTKIT_RECORDER"
 )
 
-// To try what a server has saved, raftkit makes two short runs; see raftkit/runner/gotest/tracing/copies.py.
+// To try what a server has saved, raftkit makes two short runs; see raftkit/runner/gotest/tracing/clones.py.
 // "disk:4:7" asks what the fifth call of Make had on its disk after seven saves. "copy:1:STATE:SNAPSHOT:METHOD:REQUESTS"
 // gives these bytes, in hexadecimal digits, to the first server whose me is 1, and then calls its handler. The requests
 // are written as in "Term=3,CandidateId=2;Term=4,CandidateId=0".

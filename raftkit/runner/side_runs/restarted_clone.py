@@ -1,4 +1,4 @@
-"""Copies of a test's servers, started from what the servers had saved."""
+"""Clones of a test's servers, started from what the servers had saved."""
 
 from collections.abc import Callable
 from typing import Any
@@ -12,7 +12,7 @@ from raftkit.runner.setup.assemble import assemble_side_run, run_unjudged
 from raftkit.suite import Test
 from raftkit.trace import RpcReplied, RpcSent, Trace
 from raftkit.trace.calls import Call, CallReader, read_request
-from raftkit.trace.copies import Numbers
+from raftkit.trace.clones import Numbers
 
 LONGEST_NS = 3 * SECOND
 LOOK_NS = 20 * MS
@@ -23,12 +23,12 @@ Request = tuple[str, bytes]
 """The method and the arguments with which a handler was called in the test's own run."""
 
 
-class RestartedCopy:
+class RestartedClone:
     """A side run whose servers start from given disks. ``first`` is the group of the test itself.
 
     Attributes:
         reader: That of the test's own run, which knows what this Raft's replies mean.
-        sent: The requests that the copies have sent by themselves.
+        sent: The requests that the clones have sent by themselves.
         replies: What their handlers have answered.
     """
 
@@ -60,7 +60,7 @@ class RestartedCopy:
     def start(self, server: int, disk: Disk) -> None:
         """Start a server from a disk."""
         state, snapshot, files = disk
-        folder = None if files is None else self._folders.for_copy(server, files)
+        folder = None if files is None else self._folders.for_clone(server, files)
         self.cluster.insert_disk(server, state, snapshot, folder)
         self.cluster.restart(server)
         self.cluster.connect(server)
@@ -73,7 +73,7 @@ class RestartedCopy:
         numbers: Numbers | None = None,
         look_ns: int = LOOK_NS,
     ) -> bool:
-        """Hand a request to a copy, perhaps with other numbers in its fields. Return whether one reply has come."""
+        """Hand a request to a clone, perhaps with other numbers in its fields. Return whether one reply has come."""
         expected = len(self.replies) + 1
         self.cluster.network.hand_in(sender, server, *request, numbers)
         self.wait(lambda: len(self.replies) >= expected, look_ns)

@@ -1,4 +1,4 @@
-"""Asks a copy of a server about the save that follows a step. ``trace/copies.py`` has the questions."""
+"""Asks a clone of a server about the save that follows a step. ``trace/clones.py`` has the questions."""
 
 from collections import Counter
 from functools import cached_property
@@ -9,46 +9,46 @@ from raftkit.model import seconds
 from raftkit.model.promise import Promise, PromiseKind
 from raftkit.trace import Event, Persisted, RpcReplied, ServerCrashed, ServerCreated
 from raftkit.trace.calls import Handling
-from raftkit.trace.copies import SILENCE, Copies, CopyTrial, Testimony
+from raftkit.trace.clones import SILENCE, Clones, CloneTrial, Testimony
 from raftkit.trace.messages import is_piece_of_snapshot
 from raftkit.trace.run_history import RunHistory
 
-MOST_COPIES = 8
-"""For one kind of step in one run. A copy takes about 40 ms."""
+MOST_CLONES = 8
+"""For one kind of step in one run. A clone takes about 40 ms."""
 
 
-class CopyWitness:
-    """Starts copies of the servers of one run, and remembers what they have said."""
+class CloneWitness:
+    """Starts clones of the servers of one run, and remembers what they have said."""
 
-    def __init__(self, trace: RunHistory, copies: Copies | None, *, empty_index: int) -> None:
+    def __init__(self, trace: RunHistory, clones: Clones | None, *, empty_index: int) -> None:
         self._trace = trace
-        self._copies = copies
+        self._clones = clones
         self._empty_index = empty_index
         self._said: dict[tuple[Promise, int], Testimony] = {}
         self._started = Counter[ViolationKind]()
         self._cleared: set[object] = set()
 
     @cached_property
-    def _trial(self) -> CopyTrial | None:
+    def _trial(self) -> CloneTrial | None:
         first_ballot = next((call.request for call in self._trace.calls if call.is_ballot), None)
-        if self._copies is None or first_ballot is None or self._trace.has_files:
+        if self._clones is None or first_ballot is None or self._trace.has_files:
             return None
         names = self._trace.reader.elections.names
-        return CopyTrial(self._copies, first_ballot, self._trace.quorum.members, names, self._empty_index)
+        return CloneTrial(self._clones, first_ballot, self._trace.quorum.members, names, self._empty_index)
 
     def _ask(self, kind: ViolationKind, promise: Promise, line: int) -> Testimony:
         if (
             self._trial is not None
             and self._trace.all(Persisted)
             and (promise, line) not in self._said
-            and self._started[kind] < MOST_COPIES
+            and self._started[kind] < MOST_CLONES
         ):
             self._started[kind] += 1
             self._said[promise, line] = self._trial.testimony(promise, line)
         return self._said.get((promise, line), SILENCE)
 
     def of_save(self, violation: Violation, trial: SaveTrial, *, only_unsafe: bool = False) -> str:
-        """Say how a disk lacks what was promised. A copy that keeps a promise clears all steps of the same code."""
+        """Say how a disk lacks what was promised. A clone that keeps a promise clears all steps of the same code."""
         promise = trial.promise
         if self.has_cleared(violation, trial):
             return ""
@@ -63,18 +63,18 @@ class CopyWitness:
 
     @cached_property
     def grants_free_vote(self) -> bool:
-        """Whether a copy of a new server votes in a term in which it is already."""
+        """Whether a clone of a new server votes in a term in which it is already."""
         first = self._trace.all(ServerCreated)[0]
         return self._trial is not None and self._trial.grants_free_vote(first.server, self._trace.line(first))
 
     def has_cleared(self, violation: Violation, trial: SaveTrial) -> bool:
-        """Whether a copy has kept its promise after a step of the same code."""
+        """Whether a clone has kept its promise after a step of the same code."""
         return _code_of(violation, trial.promise) in self._cleared
 
     def of_log(self, violation: Violation) -> str:
         """Say how the first save after a step lacks an entry that its server has acknowledged.
 
-        The last save before the step must not lack one already. Otherwise the copy would show some other mistake.
+        The last save before the step must not lack one already. Otherwise the clone would show some other mistake.
         """
         server, line = violation.at.server, violation.step.place.line
         later_line = self._line_when_saved_and_answered(server, line)

@@ -6,7 +6,7 @@ import pytest
 
 from raftkit.model.promise import Promise, PromiseKind
 from raftkit.trace import RpcSent
-from raftkit.trace.copies import CopyTrial
+from raftkit.trace.clones import CloneTrial
 
 VOTE = Promise(kind=PromiseKind.VOTE, server=1, term=3, candidate=2)
 TERM = Promise(kind=PromiseKind.TERM, server=1, term=3)
@@ -36,9 +36,9 @@ class Voter:
         return {"term": self.term, "vote_granted": is_granted}
 
 
-def is_kept(promise, copies, first_end=0, servers=(0, 1, 2, 3)):
+def is_kept(promise, clones, first_end=0, servers=(0, 1, 2, 3)):
     args = {"term": 1, "candidate_id": 0, "last_log_index": first_end, "last_log_term": 0}
-    trial = CopyTrial(copies, RpcSent(0, 1, 0, 1, "request_vote", 0, args), servers, {})
+    trial = CloneTrial(clones, RpcSent(0, 1, 0, 1, "request_vote", 0, args), servers, {})
     testimony = trial.testimony(promise, 1)
     assert bool(testimony.text) == (testimony.is_kept is False)
     return testimony.is_kept
@@ -97,10 +97,10 @@ class Crashing(Voter):
         return super().ask(server, line, method, requests[:1])
 
 
-@pytest.mark.parametrize("copies", [Deaf, Stubborn, Crashing])
+@pytest.mark.parametrize("clones", [Deaf, Stubborn, Crashing])
 @pytest.mark.parametrize("promise", [VOTE, TERM, ENTRY])
-def test_a_copy_that_does_not_answer_as_a_voter_tells_nothing(copies, promise):
-    assert is_kept(promise, copies()) is None
+def test_a_copy_that_does_not_answer_as_a_voter_tells_nothing(clones, promise):
+    assert is_kept(promise, clones()) is None
 
 
 def test_two_servers_have_no_rival():
@@ -112,6 +112,6 @@ def test_no_question_names_a_candidate_by_a_guess_that_may_mean_nobody(vote, exp
     """S4 calls itself 0, so the guess for S3 is -1. The voter has cleared its vote to -1, and refuses all others."""
     args = {"term": 1, "candidate_id": 0, "last_log_index": 0, "last_log_term": 0}
     first_ballot = RpcSent(0, 1, 4, 1, "request_vote", 0, args)
-    trial = CopyTrial(Voter(vote=vote), first_ballot, range(5), {4: 0, 0: 1})
+    trial = CloneTrial(Voter(vote=vote), first_ballot, range(5), {4: 0, 0: 1})
     promise = Promise(kind=PromiseKind.VOTE, server=1, term=3, candidate=4)
     assert trial.testimony(promise, 1).is_kept is expected

@@ -1,4 +1,4 @@
-"""Starts a copy of a server from what it has saved in a lab's own test, and hands it requests for votes.
+"""Starts a clone of a server from what it has saved in a lab's own test, and hands it requests for votes.
 
 The taps have only the sizes of saves. So the run is repeated up to that save, to get its bytes. Then the test begins
 once more, and the server finds these bytes in its persister. ``worlds/go/source/taps/copies.go`` is the other half.
@@ -14,12 +14,12 @@ from raftkit.runner.gotest.notes import SHARED_FILE
 from raftkit.runner.gotest.process import ProcessResult
 from raftkit.runner.gotest.tracing import taps
 from raftkit.trace import Event, Persisted, ServerCrashed, ServerCreated
-from raftkit.trace.copies import Numbers
+from raftkit.trace.clones import Numbers
 
 LARGEST_DISK = 60_000
 """In bytes. A disk is passed in a variable of the environment, which Linux limits to 128 KiB."""
 COPY_NS = 100 * MS
-"""How long a copy runs. An event loop may answer only at its next tick."""
+"""How long a clone runs. An event loop may answer only at its next tick."""
 
 Rerun = Callable[..., list[taps.Tap]]
 """Makes the same run again, with these attributes of its ``GoTestProgram`` changed, and returns its taps."""
@@ -31,8 +31,8 @@ def taps_of(ended: ProcessResult) -> list[taps.Tap]:
 
 
 @dataclass(frozen=True, slots=True)
-class TappedCopies:
-    """Starts copies of the servers in one trace.
+class TappedClones:
+    """Starts clones of the servers in one trace.
 
     Attributes:
         incarnations: The server and its incarnation, by the number of the call of Make.
@@ -45,7 +45,7 @@ class TappedCopies:
     names: NameTranslator
 
     def ask(self, server: int, line: int, method: str, requests: Sequence[Numbers]) -> list[Any]:
-        """Return the replies of a copy that starts from the disk which a server had at a line of the trace."""
+        """Return the replies of a clone that starts from the disk which a server had at a line of the trace."""
         handler = self.names.vote_method
         own_requests = [*filter(None, map(self.names.own_vote_numbers, requests))]
         if not own_requests or not all(name.isidentifier() for name in (handler, *own_requests[0])):

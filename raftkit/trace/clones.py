@@ -1,8 +1,8 @@
-"""Asks a copy of a server whether it keeps a promise. No field of the server is read for that.
+"""Asks a clone of a server whether it keeps a promise. No field of the server is read for that.
 
-The copy starts from what the server had saved, and gets a few RequestVotes. For example, S1 has voted for S0 in term 3.
-If its copy votes for S2 in term 3, that vote was not saved. Two last requests, which every Raft must grant, show
-that the copy has understood the others.
+The clone starts from what the server had saved, and gets a few RequestVotes. For example, S1 has voted for S0 in term
+3. If its clone votes for S2 in term 3, that vote was not saved. Two last requests, which every Raft must grant, show
+that the clone has understood the others.
 """
 
 from collections.abc import Mapping, Sequence
@@ -15,26 +15,26 @@ from raftkit.trace.calls import other_flags
 from raftkit.trace.messages import field, key_of, normalize_name, number
 
 LATER = 1000
-"""So many terms after a promise, the copy has voted for nobody."""
+"""So many terms after a promise, the clone has voted for nobody."""
 LONG_LOG = 1_000_000
 
 Numbers = dict[str, int]
 """The numbers of one RequestVote, by the names of its fields."""
 
 
-class Copies(Protocol):
-    """Starts copies of the servers in one run."""
+class Clones(Protocol):
+    """Starts clones of the servers in one run."""
 
     def ask(self, server: int, line: int, method: str, requests: Sequence[Numbers]) -> Sequence[Any]:
-        """Start a copy from the disk that a server had at a line of the trace, and return its replies in order.
+        """Start a clone from the disk that a server had at a line of the trace, and return its replies in order.
 
-        The list is shorter than the requests if the copy could not be started, or has stopped answering.
+        The list is shorter than the requests if the clone could not be started, or has stopped answering.
         """
         ...
 
 
 class Testimony(NamedTuple):
-    """Whether a copy keeps a promise; None if it does not tell. ``text`` says how it breaks it."""
+    """Whether a clone keeps a promise; None if it does not tell. ``text`` says how it breaks it."""
 
     is_kept: bool | None
     text: str = ""
@@ -57,8 +57,8 @@ class _Answer(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class CopyTrial:
-    """Puts questions to copies, in the words of this Raft.
+class CloneTrial:
+    """Puts questions to clones, in the words of this Raft.
 
     Attributes:
         first_ballot: The run's first RequestVote. It has the names of the fields, and the end of an empty log.
@@ -66,7 +66,7 @@ class CopyTrial:
         empty_index: The index at which an empty log ends in AppendEntries.
     """
 
-    copies: Copies
+    clones: Clones
     first_ballot: RpcSent
     servers: Sequence[int]
     names: Mapping[int, int]
@@ -87,7 +87,7 @@ class CopyTrial:
         """Return whether a server that is in a term already, and has not voted in it, grants a vote.
 
         Some grant only a request that raises their term. The first request has an impossibly old log, so it only
-        brings the copy into the term.
+        brings the clone into the term.
         """
         rival = next((other for other in self.servers if other != server), None)
         if rival is None:
@@ -148,7 +148,7 @@ class CopyTrial:
         return SILENCE if answers[1].is_granted or not answers[2].is_granted else Testimony(is_kept=True)
 
     def _ask(self, promise: Promise, line: int, ballots: list[_Ballot]) -> list[_Answer]:
-        """Return an answer for each ballot; or none at all, if the copy does not grant the last, irresistible ones."""
+        """Return an answer for each ballot; or none at all, if the clone does not grant the last, irresistible ones."""
         last_term = promise.term + 2 * LATER
         controls = [
             _Ballot(term, ballots[0].candidate, LONG_LOG, term - 1) for term in (last_term, last_term + 1)
@@ -156,7 +156,7 @@ class CopyTrial:
         ballots = [*ballots, *controls]
         requests = [self._numbers(ballot, promise.server) for ballot in ballots]
         answers = []
-        for reply in self.copies.ask(promise.server, line, self.first_ballot.method, requests):
+        for reply in self.clones.ask(promise.server, line, self.first_ballot.method, requests):
             term, is_granted = number(reply, "term"), field(reply, "granted")
             if term is None or type(is_granted) is not bool:
                 return []
