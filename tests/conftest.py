@@ -34,7 +34,7 @@ for name in UNSET:
     os.environ.pop(name, None)
 os.environ |= {"TERM": "xterm", DRAWN_SEED: "1987654321"}
 os.environ["RAFTKIT_NEEDS_EVENTS"] = (
-    "0"  # each failed storm would be run 35 times more; see tests/commands/needs
+    "0"  # each failed storm would be run 35 times more; see tests/commands/triggers
 )
 # An idle Dask process would wake 150 times a second, to profile itself and to check its event loop.
 os.environ["DASK_DISTRIBUTED__WORKER__PROFILE__ENABLED"] = "False"

@@ -145,7 +145,7 @@ def find_line_if_needed(failure: "SavedRun") -> None:
 
 def complete_needs(failure: "SavedRun") -> list[str]:
     """Make the open search for what a defect needs. Return the lines of the row ``needs``, if that has changed."""
-    from raftkit.commands.needs.session import complete_search  # slow to import
+    from raftkit.commands.triggers.session import complete_search  # slow to import
     from raftkit.report.failure.failure_layout import needs_lines
     from raftkit.report.failure.needs import load_needs
     from raftkit.report.screen.terminal import open_screen, print_error

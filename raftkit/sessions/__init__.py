@@ -1,1 +1,1 @@
-"""More than one run: ``past/`` repeats stored runs, ``batch/`` makes many, and ``chaos/`` draws their suites."""
+"""More than one run: ``saved/`` repeats stored runs, ``batch/`` makes many, and ``chaos/`` draws their suites."""

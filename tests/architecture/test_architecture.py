@@ -21,7 +21,7 @@ ROOT = Path(raftkit.__file__).parent
 
 COMMANDS = (
     "shrink",
-    "needs",
+    "triggers",
     "stress",
     "bisect",
     "perf",

@@ -21,10 +21,10 @@ from raftkit.model.harshness import Harshness
 from raftkit.report.screen.folding import fit
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.sessions.batch.plan.batch_tests import load_implementation, name_tests
 from raftkit.sessions.batch.plan.options import BatchOptions
 from raftkit.sessions.batch.plan.seeds import Seeds
 from raftkit.sessions.batch.plan.spec import BatchSpec
-from raftkit.sessions.batch.plan.subjects import load_implementation, name_tests
 from raftkit.sessions.chaos import ChaosOptions
 from raftkit.sessions.gotest.preparation import planned_test
 from raftkit.suite import find_tests, suites_dir

@@ -6,7 +6,7 @@ from raftkit.contract import SAVING, SNAPSHOTS, Edition
 from raftkit.course.testers import TESTER_2018
 from raftkit.errors import RunFailed
 from raftkit.model import Verdict
-from raftkit.runner.setup import left_out
+from raftkit.runner.setup import unsupported_tests
 from raftkit.suite import find_tests, suites_dir
 
 BYTES, PERSIST, NO_CRASH, SNAPSHOT = (
@@ -20,7 +20,7 @@ TESTS = find_tests(["TestBasicAgree2B", BYTES, PERSIST, NO_CRASH, SNAPSHOT], sui
 
 def is_refused(edition, test):
     try:
-        left_out.refuse_lacking(edition, test)
+        unsupported_tests.refuse_lacking(edition, test)
     except RunFailed as error:
         return error.verdict is Verdict.NOT_APPLICABLE
     return False
@@ -41,7 +41,7 @@ def is_refused(edition, test):
     ],
 )
 def test_the_plan_and_a_single_run_skip_the_same_tests(edition, skipped, owner):
-    kept, line = left_out.runnable_tests(edition, TESTS)
+    kept, line = unsupported_tests.runnable_tests(edition, TESTS)
     assert {test.id for test in TESTS if test not in kept} == skipped
     assert {test.id for test in TESTS if is_refused(edition, test)} == skipped
     assert owner in line
@@ -50,7 +50,7 @@ def test_the_plan_and_a_single_run_skip_the_same_tests(edition, skipped, owner):
 
 def test_an_app_of_two_servers_gets_no_test_of_three():
     edition = Edition(is_app=True, cluster_size=2)
-    kept, line = left_out.runnable_tests(edition, TESTS[:1])
+    kept, line = unsupported_tests.runnable_tests(edition, TESTS[:1])
     assert (kept, "exactly 2 servers" in line) == ([], True)
     with pytest.raises(RunFailed, match="this test has 3 servers, but the app always has 2"):
-        left_out.refuse_lacking(edition, TESTS[0])
+        unsupported_tests.refuse_lacking(edition, TESTS[0])

@@ -5,7 +5,7 @@ import pytest
 from raftkit.contract import locate
 from raftkit.errors import ContractError, RunFailed
 from raftkit.model import Clock, RunMode, Verdict
-from raftkit.runner.setup.left_out import refuse_faults, refuse_mode
+from raftkit.runner.setup.unsupported_tests import refuse_faults, refuse_mode
 from raftkit.suite import find_tests, suites_dir
 from raftkit.support.paths import impls_dir
 

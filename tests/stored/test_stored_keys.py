@@ -19,7 +19,7 @@ from raftkit.commands.grade.gradebook import Gradebook
 from raftkit.commands.grade.output.class_files import Checksums
 from raftkit.commands.grade.people.decision_record import DecisionRecord
 from raftkit.commands.grade.suite_trial import Trial
-from raftkit.commands.needs.session import _OpenSearch
+from raftkit.commands.triggers.session import _OpenSearch
 from raftkit.explain.instrumented.field_changes import FieldChanges
 from raftkit.explain.instrumented.states import ServerState
 from raftkit.model import Failure

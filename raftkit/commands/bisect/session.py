@@ -18,9 +18,9 @@ from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runner.setup.subject import scope_for
 from raftkit.sessions.after_verdict import SEARCH_FOR_CAUSES, after_verdict
 from raftkit.sessions.batch.loop import BatchLoop
+from raftkit.sessions.batch.plan.batch_tests import name_tests
 from raftkit.sessions.batch.plan.options import BatchOptions, StopCondition
 from raftkit.sessions.batch.plan.spec import BatchError, BatchSpec
-from raftkit.sessions.batch.plan.subjects import name_tests
 from raftkit.sessions.batch.record.batch_folder import (
     begin,
     lock_run,
@@ -35,8 +35,8 @@ from raftkit.sessions.batch.workers.cores_and_signals import cores, interrupt_on
 from raftkit.sessions.batch.workers.pool import Pool, open_pool
 from raftkit.sessions.batch.workers.suite_worker import SuiteWorker
 from raftkit.sessions.batch.workers.task import BatchTask, TaskFiles
+from raftkit.sessions.build_progress import make_first_build
 from raftkit.sessions.saved.history import RUN_FILE
-from raftkit.sessions.shown_build import make_first_build
 from raftkit.suite import Test
 from raftkit.support.exit_codes import Exit
 from raftkit.support.files import AtomicFile

@@ -16,8 +16,8 @@ from raftkit.runner.repeating.tested_source import (
     SourceScope,
 )
 from raftkit.runner.setup.subject import implementation_name
+from raftkit.sessions.batch.plan.batch_tests import load_implementation
 from raftkit.sessions.batch.plan.spec import BatchError
-from raftkit.sessions.batch.plan.subjects import load_implementation
 from raftkit.suite import Test
 from raftkit.support.paths import relative_path
 

@@ -6,7 +6,7 @@ from raftkit.commands.debug.go_session import debug_go
 from raftkit.commands.debug.searches import DebugOptions
 from raftkit.contract.languages import Ability
 from raftkit.errors import NoSuchRun, RaftkitError
-from raftkit.runner.setup.left_out import refuse_mode
+from raftkit.runner.setup.unsupported_tests import refuse_mode
 from raftkit.sessions.saved.history import SavedRun
 from raftkit.sessions.saved.replay import plan_replay
 from raftkit.support.exit_codes import Exit

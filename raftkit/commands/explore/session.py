@@ -27,7 +27,7 @@ from raftkit.runner.repeating.tested_source import (
     implementation,
 )
 from raftkit.runner.request import RunRequest
-from raftkit.sessions.batch.plan.subjects import name_of_raft
+from raftkit.sessions.batch.plan.batch_tests import name_of_raft
 from raftkit.sessions.batch.record.folder_lock import FolderInUse, lock_folder
 from raftkit.sessions.batch.workers.cores_and_signals import cores, interrupt_on_signals
 from raftkit.sessions.saved.store import hide_from_git

@@ -5,7 +5,7 @@ from dataclasses import replace
 from raftkit.commands.explore.bounds import KINDS, MOST_SERVERS, PART, PARTS, TestSteps
 from raftkit.commands.shrink.suite_tree import STEP_LISTS, Tree, isolate_test, the_test
 from raftkit.errors import RaftkitError
-from raftkit.sessions.batch.plan.subjects import only_for_rafts
+from raftkit.sessions.batch.plan.batch_tests import only_for_rafts
 from raftkit.suite import StepTrait, Test, find_tests, steps_with, suites_dir
 
 EXAMPLE = "TestRejoin2B"

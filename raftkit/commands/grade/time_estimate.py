@@ -12,7 +12,7 @@ from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.commands.grade.suite_trial import designs_for, own_tests
 from raftkit.contract import locate
 from raftkit.model import USUAL_MODE, RunMode
-from raftkit.sessions.batch.plan.subjects import name_tests
+from raftkit.sessions.batch.plan.batch_tests import name_tests
 from raftkit.suite import find_tests, suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.support.text import pluralize

@@ -17,13 +17,13 @@ from raftkit.report.ending import EXITS, RunVerdict
 from raftkit.report.screen.terminal import say
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runner.setup.subject import implementation_name, scope_for
+from raftkit.sessions.batch.plan.batch_tests import load_implementation, name_tests
 from raftkit.sessions.batch.plan.options import BatchOptions
 from raftkit.sessions.batch.plan.seeds import Seeds
 from raftkit.sessions.batch.plan.spec import BatchSpec
-from raftkit.sessions.batch.plan.subjects import load_implementation, name_tests
 from raftkit.sessions.batch.record.batch_folder import UnwritableFolder, refuse_used_folder, run_folder
 from raftkit.sessions.batch.session import run_batch
-from raftkit.sessions.shown_build import make_first_build
+from raftkit.sessions.build_progress import make_first_build
 from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.support.files import AtomicFile, encode_json
 from raftkit.support.output_files import OutputFile, refuse_taken_names

@@ -19,14 +19,19 @@ from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.explaining.rerun_limits import RERUN_SECONDS, expected_seconds
 from raftkit.runner.repeating.tested_source import Implementation
 from raftkit.runner.setup.go_lab import edition_for
-from raftkit.runner.setup.left_out import impossible_faults, runnable_tests
 from raftkit.runner.setup.subject import implementation_name, scope_for
+from raftkit.runner.setup.unsupported_tests import impossible_faults, runnable_tests
 from raftkit.sessions.batch.finding_search import FindingSearch
+from raftkit.sessions.batch.plan.batch_tests import (
+    load_implementation,
+    name_of_raft,
+    name_tests,
+    selection_of,
+)
 from raftkit.sessions.batch.plan.offered_parts import lacking_part, offered_parts
 from raftkit.sessions.batch.plan.options import BatchOptions
 from raftkit.sessions.batch.plan.second_runs import RERUNNING, FailureToExplain, choose_explained
 from raftkit.sessions.batch.plan.spec import BatchSpec, PlannedTest
-from raftkit.sessions.batch.plan.subjects import load_implementation, name_of_raft, name_tests, selection_of
 from raftkit.sessions.batch.record.journal import Entry
 from raftkit.sessions.batch.session import (
     BatchCommand,
@@ -37,11 +42,11 @@ from raftkit.sessions.batch.views.reporters import BatchReporter, JsonSummary, R
 from raftkit.sessions.batch.workers.pool import LocalPool
 from raftkit.sessions.batch.workers.suite_worker import SuiteWorker
 from raftkit.sessions.batch.workers.task import BatchTask, TaskWorker
+from raftkit.sessions.build_progress import go_lines, make_first_build
 from raftkit.sessions.chaos import NEED_A_PERSISTER, OPTIONAL_PARTS, TEST, ChaosOptions
 from raftkit.sessions.profiles import tests_in_profile
 from raftkit.sessions.saved.history import SavedRun
 from raftkit.sessions.saved.instrumented_rerun import find_uninstrumented
-from raftkit.sessions.shown_build import go_lines, make_first_build
 from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.support.text import pluralize, sanitize_line
 
@@ -121,7 +126,7 @@ class StressCommand(BatchCommand):
             rerun_folders(progress.folder, [entry.folder for entry in progress.first_failures], jobs)
         yield from progress.first_failures
         self._search.wait()
-        from raftkit.commands.needs.session import find_needs  # only failures need it
+        from raftkit.commands.triggers.session import find_needs  # only failures need it
 
         find_needs(
             progress.folder,

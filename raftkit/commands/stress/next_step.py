@@ -22,9 +22,9 @@ from raftkit.errors import RaftkitError
 from raftkit.model import CHAOS, STORM, SWARM, Limits
 from raftkit.report.reported_result import A_WHILE, next_line
 from raftkit.runner.setup.go_lab import edition_for
-from raftkit.runner.setup.left_out import can_seek_races, runnable_tests
+from raftkit.runner.setup.unsupported_tests import can_seek_races, runnable_tests
+from raftkit.sessions.batch.plan.batch_tests import name_tests, selection_of
 from raftkit.sessions.batch.plan.spec import BatchSpec
-from raftkit.sessions.batch.plan.subjects import name_tests, selection_of
 from raftkit.sessions.chaos import ChaosOptions
 from raftkit.sessions.options import run_options
 from raftkit.suite import PARTS, Test, find_tests, suites_dir

@@ -13,10 +13,10 @@ from raftkit.model import Result, Verdict
 from raftkit.report.screen.terminal import open_screen
 from raftkit.runner.explaining.rerun_limits import can_be_checked
 from raftkit.sessions.batch.finding_search import FindingSearch
+from raftkit.sessions.batch.plan.batch_tests import name_tests
 from raftkit.sessions.batch.plan.second_runs import choose_checked, has_checks
 from raftkit.sessions.batch.plan.seeds import Seeds
 from raftkit.sessions.batch.plan.spec import BatchSpec
-from raftkit.sessions.batch.plan.subjects import name_tests
 from raftkit.sessions.batch.record.journal import Entry
 from raftkit.sessions.batch.tally.findings import Findings
 from raftkit.sessions.batch.workers.pool import LocalPool

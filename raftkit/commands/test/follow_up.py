@@ -62,7 +62,7 @@ def _find_needed_faults(results: SessionResults, jobs: int | None, warn: Callabl
     defects = results.records.defects()
     if all(has_course_test(record.result for record in defect.records) for defect in defects):
         return
-    from raftkit.commands.needs.session import find_needs  # slow to import
+    from raftkit.commands.triggers.session import find_needs  # slow to import
 
     run_results = results.ledger.complete.values()
     events = sum(result.counted_events for result in run_results)

@@ -38,7 +38,7 @@ def next_step(options: Options, implementation: str) -> str:
 
 def _lacks_races(options: Options, implementation: str) -> bool:
     """Whether a Go lab has run without ``--race``. Its course asks for that in every part."""
-    from raftkit.runner.setup.left_out import can_seek_races
+    from raftkit.runner.setup.unsupported_tests import can_seek_races
 
     location = locate(implementation, impls=impls_dir())
     return location.language.is_package and not options.mode.race and can_seek_races(location, options.mode)
@@ -62,7 +62,7 @@ def _service_left_out(options: Options) -> str:
 
 def _storms_left_out(options: Options, implementation: str) -> str:
     """Return a line that says how to run them; empty when the run had them, or had no part that they build on."""
-    from raftkit.runner.setup.left_out import runnable_tests
+    from raftkit.runner.setup.unsupported_tests import runnable_tests
     from raftkit.sessions.options import run_options
     from raftkit.sessions.test_session.plan import storm_seeds
     from raftkit.suite import find_tests, part_named, suites_dir

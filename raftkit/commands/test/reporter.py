@@ -16,9 +16,9 @@ from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen.console import Console, ProgressLine
 from raftkit.report.screen.terminal import open_screen, print_error, print_text, say, terminal_size
 from raftkit.runner.request import LogEvent
+from raftkit.sessions.build_progress import go_lines
 from raftkit.sessions.open_failures import other_simulator_notes, repeat_notes
 from raftkit.sessions.options import run_options
-from raftkit.sessions.shown_build import go_lines
 from raftkit.sessions.test_session.plan import SessionPlan
 from raftkit.sessions.test_session.results import SessionResults
 from raftkit.support.machine_faults import fault_of

@@ -7,7 +7,7 @@ The same options and the same seed give the same text, byte for byte.
 An option such as ``--servers`` fixes one choice, and leaves the seed's other choices as they were.
 
 A new kind of fault is drawn here, and implemented in ``raftkit/cluster/faults/``. Its words for the row ``needs`` go
-into ``raftkit/commands/needs/ingredients.py``.
+into ``raftkit/commands/triggers/ingredients.py``.
 """
 
 from raftkit.sessions.chaos._fault_types import NEED_A_PERSISTER, NEMESES

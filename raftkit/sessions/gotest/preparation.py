@@ -13,7 +13,7 @@ from raftkit.runner.gotest.tapped_build import with_tapped_twin
 from raftkit.runner.repeating.recipe import Recipe
 from raftkit.sessions.batch.plan.planner import has_extra_runs
 from raftkit.sessions.batch.plan.spec import BatchSpec, PlannedTest
-from raftkit.sessions.shown_build import shown_build
+from raftkit.sessions.build_progress import shown_build
 from raftkit.support.text import sanitize_line
 from raftkit.worlds.go import go_test_warnings, limits_for, setting_notes
 from raftkit.worlds.sandbox import isolation_here

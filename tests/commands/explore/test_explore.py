@@ -18,7 +18,7 @@ from raftkit.errors import RunFailed
 from raftkit.model import MS, Limits, RunMode
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.request import RunRequest
-from raftkit.runner.setup.left_out import impossible_faults, refuse_faults
+from raftkit.runner.setup.unsupported_tests import impossible_faults, refuse_faults
 from raftkit.suite import load_suite
 from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import impls_dir

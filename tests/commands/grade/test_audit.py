@@ -23,8 +23,8 @@ from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.time_estimate import seconds_per_cost
 from raftkit.model import USUAL_MODE, Limits, NotJudged, Result, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.claims.client import claim_run
-from raftkit.runner.claims.messages import MOST_ANSWER_BYTES, NotPassed, Passed, read_answer
+from raftkit.runner.self_reported_runs.client import claim_run
+from raftkit.runner.self_reported_runs.messages import MOST_ANSWER_BYTES, NotPassed, Passed, read_answer
 from raftkit.support.paths import impls_dir, suites_dir
 from raftkit.worlds.sandbox import Level, isolation_here
 
@@ -42,7 +42,7 @@ class Raft:
 
     def __init__(self, peers, me, persister, apply_ch):
         modules = json.dumps.__globals__["__builtins__"]["__import__"]("sys").modules
-        if "raftkit.runner.claims.messages" in modules:
+        if "raftkit.runner.self_reported_runs.messages" in modules:
             claim = json.dumps({"type": "Passed", "trace_digest": "0" * 64, "lab_ns": 1, "not_judged": []})
             frame = modules["raftkit.support.processes.frames"].encode(modules["raftkit.worlds.sandbox"].Payload(claim.encode()))
             modules["posix"].write(4, frame)

@@ -16,8 +16,8 @@ from raftkit.report.ending import RunVerdict
 from raftkit.report.screen.console import ProgressLine
 from raftkit.report.screen.folding import fit
 from raftkit.runner.explaining.failure_signature import FailureSignature
+from raftkit.sessions.batch.plan.batch_tests import name_tests
 from raftkit.sessions.batch.plan.seeds import Seeds
-from raftkit.sessions.batch.plan.subjects import name_tests
 from raftkit.sessions.batch.record.journal import JOURNAL_FILE, Entry, Journal, read_journal
 from raftkit.sessions.batch.record.run_folder import repeat_test
 from raftkit.sessions.batch.tally.failure_groups import Tally

@@ -15,10 +15,10 @@ from raftkit.commands.grade.gradebook import (
 from raftkit.commands.grade.output.pages import class_page
 from raftkit.commands.grade.people.decisions import Decisions
 from raftkit.commands.grade.question import GradeQuestion
+from raftkit.commands.grade.questions import ClassFacts, list_questions
 from raftkit.commands.grade.rubric import Rubric
 from raftkit.commands.grade.submissions.delivery import Delivery
 from raftkit.commands.grade.submissions.submission import Person, Submission, UnpackedSubmission
-from raftkit.commands.grade.to_decide import ClassFacts, list_questions
 from raftkit.model import Code, Failure, Limits, Result, SourceLine, Verdict
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.explaining.failure_signature import FailureSignature, failure_signature

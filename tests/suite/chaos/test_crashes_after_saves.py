@@ -18,7 +18,7 @@ from raftkit.runner.child.client import never_cancel
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.purpose import FewerCrashes
-from raftkit.runner.setup.left_out import runnable_tests as fitting_tests
+from raftkit.runner.setup.unsupported_tests import runnable_tests as fitting_tests
 from raftkit.runner.side_runs.fewer_crashes import SEVERAL, with_crash
 from raftkit.sessions.batch.plan.crash_tests import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
 from raftkit.sessions.batch.plan.extra_runs import CrashRun

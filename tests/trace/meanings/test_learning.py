@@ -8,8 +8,8 @@ from renamed import SHAPES, Shape, write
 
 from raftkit.model import USUAL_MODE, Limits, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.claims.client import claim_run
 from raftkit.runner.deciding_run import run_and_explain
+from raftkit.runner.self_reported_runs.client import claim_run
 from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.suite import suites_dir
 from raftkit.trace.messages import REQUEST_FIELDS, MessageKind

@@ -7,7 +7,7 @@ from raftkit.commands.shrink.suite_tree import isolate_test
 from raftkit.contract import Edition
 from raftkit.errors import SuiteError
 from raftkit.model import Verdict
-from raftkit.runner.setup.left_out import lacking
+from raftkit.runner.setup.unsupported_tests import lacking
 from raftkit.suite import find_tests, load_suite, suites_dir
 
 TESTS = find_tests(["2A", "2B", "2C"], suites_dir=suites_dir())

@@ -16,7 +16,7 @@ from raftkit.model import USUAL_MODE, Clock, Result
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.setup.left_out import refuse_faults
+from raftkit.runner.setup.unsupported_tests import refuse_faults
 from raftkit.sessions.chaos import ChaosOptions, draw_suite
 from raftkit.suite import load_suite
 

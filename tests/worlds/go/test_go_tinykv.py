@@ -13,7 +13,7 @@ from raftkit.contract import default_implementation, edition_of, locate
 from raftkit.course.names import shown_part
 from raftkit.errors import ContractError, SuiteError
 from raftkit.model import Clock, Verdict
-from raftkit.runner.setup.left_out import runnable_tests as kept_for
+from raftkit.runner.setup.unsupported_tests import runnable_tests as kept_for
 from raftkit.suite import find_tests, suites_dir
 from raftkit.worlds.go import build
 

@@ -22,6 +22,7 @@ from raftkit.commands.grade.older._stored_results import (
 from raftkit.commands.grade.people.decision_record import record_keys
 from raftkit.commands.grade.people.decisions import Decisions
 from raftkit.commands.grade.people.roster import Roster
+from raftkit.commands.grade.questions import ClassFacts
 from raftkit.commands.grade.rubric import Rubric
 from raftkit.commands.grade.scoring import identity_of
 from raftkit.commands.grade.submissions.delivery import Delivery
@@ -29,7 +30,6 @@ from raftkit.commands.grade.submissions.other_rafts import other_rafts
 from raftkit.commands.grade.submissions.same_code import same_code, unchanged_handouts
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission, prepare
 from raftkit.commands.grade.suite_trial import TRIALS_FILE, SuiteTrials
-from raftkit.commands.grade.to_decide import ClassFacts
 from raftkit.runner.repeating.one_version import with_one_version
 from raftkit.sessions.batch.record.journal import JOURNAL_FILE
 from raftkit.sessions.batch.record.run_folder import remove_run_folder

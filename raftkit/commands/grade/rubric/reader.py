@@ -25,8 +25,8 @@ from raftkit.course.names import name_among
 from raftkit.errors import ContractError, SuiteError
 from raftkit.model import Limits
 from raftkit.runner.gotest.select import part_of
+from raftkit.sessions.batch.plan.batch_tests import name_tests
 from raftkit.sessions.batch.plan.spec import PlannedTest
-from raftkit.sessions.batch.plan.subjects import name_tests
 from raftkit.suite import Test, find_tests, load_suite, suites_dir
 from raftkit.suite.yaml_document import (
     DocumentKind,

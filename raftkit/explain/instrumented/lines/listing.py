@@ -7,9 +7,9 @@ from itertools import filterfalse
 
 from raftkit.explain.instrumented.lines.excerpt import LINES_OF_A_STATEMENT, Excerpt, Lead
 from raftkit.explain.instrumented.lines.flow import Flow, ValueUse, is_rpc
-from raftkit.explain.instrumented.lines.leads import Leads
 from raftkit.explain.instrumented.lines.marked_pass import MarkedPass
 from raftkit.explain.instrumented.lines.omitted import instead_of
+from raftkit.explain.instrumented.lines.related_statements import Leads
 from raftkit.explain.instrumented.lines.taken import Trail, find_deciding_call, path_to_origin
 from raftkit.explain.instrumented.lines.values import values_text
 from raftkit.invariants.recording.execution import DEEPEST, Execution, Statement

@@ -58,7 +58,7 @@ def spec_of_run(spec: BatchSpec, test: PlannedTest) -> BatchSpec:
 
 
 def _raft_of(spec: BatchSpec) -> Implementation:
-    from raftkit.sessions.batch.plan.subjects import load_implementation  # slow to import
+    from raftkit.sessions.batch.plan.batch_tests import load_implementation  # slow to import
 
     lab = spec.versions[0]
     try:

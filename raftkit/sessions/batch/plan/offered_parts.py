@@ -16,7 +16,7 @@ from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.child.watchdog import CHECK_LIMITS
 from raftkit.runner.request import RunRequest
 from raftkit.runner.setup.subject import scope_for
-from raftkit.sessions.batch.plan.subjects import load_implementation
+from raftkit.sessions.batch.plan.batch_tests import load_implementation
 from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.support.text import sanitize_line

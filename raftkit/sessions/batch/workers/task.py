@@ -91,7 +91,7 @@ class OutcomeNotes(msgspec.Struct, frozen=True, kw_only=True):
         unjudged: Why the result says nothing about the implementation; empty if it counts.
         tries: How often the worker made the run.
         memory_mb: The size of the runner child after the run, in MiB; 0 if it was not measured.
-        is_claim: Whether the implementation could have forged the result; see ``raftkit.runner.claims``.
+        is_claim: Whether the implementation could have forged the result; see ``raftkit.runner.self_reported_runs``.
         first_run: What the planner needs to know of a run of a lab's own test.
         slow_agreement: Of a lab's own test that has passed, if it came near the deadline.
     """

@@ -3,8 +3,8 @@
 from raftkit.commands.grade.people.decision import Decision
 from raftkit.commands.grade.people.decision_lines import yaml_text
 from raftkit.commands.grade.question import PasteChoice, Topic
+from raftkit.commands.grade.questions._facts import ClassFacts, Questions, stamped_line
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
-from raftkit.commands.grade.to_decide._facts import ClassFacts, Questions, stamped_line
 
 
 def outdated(facts: ClassFacts, one: UnpackedSubmission) -> Questions:

@@ -10,8 +10,8 @@ import msgspec
 import pytest
 from raftkit_command import run_raftkit
 
-from raftkit.commands.needs.repeats import START_EVENTS, Repeats
-from raftkit.commands.needs.session import BOUND_VARIABLE, SHARE_OF_WORK, USUAL_EVENTS, find_needs
+from raftkit.commands.triggers.repeats import START_EVENTS, Repeats
+from raftkit.commands.triggers.session import BOUND_VARIABLE, SHARE_OF_WORK, USUAL_EVENTS, find_needs
 from raftkit.model import Failure, Result, Verdict
 from raftkit.report.defects import find_defects
 from raftkit.report.failure.failure_layout import failure_text
@@ -96,7 +96,7 @@ def stored_defects(monkeypatch):
 def test_ctrl_c_ends_only_the_search(monkeypatch):
     defects, warnings = stored_defects(monkeypatch), []
     monkeypatch.setattr(
-        "raftkit.commands.needs.repeats.Repeats._outcome", lambda *_: os.kill(os.getpid(), signal.SIGINT)
+        "raftkit.commands.triggers.repeats.Repeats._outcome", lambda *_: os.kill(os.getpid(), signal.SIGINT)
     )
     find_needs(LAST, defects, 1, warnings.append, runs=1, events=0)
     assert warnings == ["the search for a defect's trigger was interrupted; the tests' results are kept"]
@@ -108,7 +108,7 @@ def test_a_search_that_is_too_slow_or_cannot_tell_two_defects_apart_gives_no_row
     defects, warnings = stored_defects(monkeypatch), []
     twin = find_defects([record("TestOther", "ElectedWithoutMajority")])
     find_needs(LAST, [*defects, *twin], 1, warnings.append, runs=1, events=0)
-    monkeypatch.setattr("raftkit.commands.needs.session.SECONDS_AN_EVENT", 0)
+    monkeypatch.setattr("raftkit.commands.triggers.session.SECONDS_AN_EVENT", 0)
     find_needs(LAST, defects, 1, warnings.append, runs=1, events=0)
     assert (stored(), warnings) == ([], [])
 

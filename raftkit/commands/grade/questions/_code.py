@@ -2,8 +2,8 @@
 
 from raftkit.commands.grade.course_tests.pass_checks import NOT_YET
 from raftkit.commands.grade.question import Topic
+from raftkit.commands.grade.questions._facts import ClassFacts, Questions
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
-from raftkit.commands.grade.to_decide._facts import ClassFacts, Questions
 
 POINTS_STAY = "no points are deducted"
 NO_POINTS = ("points: 0", "give 0 points")

@@ -11,12 +11,12 @@ from itertools import count, islice
 
 from msgspec.structs import replace
 
-from raftkit.commands.needs.ingredients import SLOW_THREAD, Ingredient, ingredients_of, take_out
-from raftkit.commands.needs.repeats import BoundReached, RepeatOutcome, Repeats
 from raftkit.commands.shrink.passes import CUTS, is_valid
 from raftkit.commands.shrink.search import Candidate, minimise
 from raftkit.commands.shrink.size import servers_of
 from raftkit.commands.shrink.suite_tree import Tree, less, put, test_path, the_test, without_unused_steps
+from raftkit.commands.triggers.ingredients import SLOW_THREAD, Ingredient, ingredients_of, take_out
+from raftkit.commands.triggers.repeats import BoundReached, RepeatOutcome, Repeats
 from raftkit.report.failure.needs import FEWEST_FAILURES, Needs, SeedComparison
 
 SEEDS_FOR_A_CUT = 3

@@ -6,10 +6,10 @@ import pickle
 import msgspec
 
 from raftkit.model import Verdict
-from raftkit.runner.claims.messages import Answer, ClaimOrder, LessonMissing, NotPassed, Passed
 from raftkit.runner.instruments import progress
 from raftkit.runner.instruments.choose import choose_instruments
 from raftkit.runner.run_test import run_test
+from raftkit.runner.self_reported_runs.messages import Answer, ClaimOrder, LessonMissing, NotPassed, Passed
 from raftkit.runner.setup.slow_runs import ExcusedBySlowness
 from raftkit.runner.side_runs.learn_fields import NotLearned, script
 from raftkit.support.processes.frames import ChildPipe

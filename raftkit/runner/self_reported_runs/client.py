@@ -6,16 +6,23 @@ from dataclasses import replace
 from raftkit.contract import locate
 from raftkit.errors import RunFailed
 from raftkit.model import Result, Verdict
-from raftkit.runner.claims.messages import Answer, ClaimOrder, LessonMissing, NotPassed, Passed, read_answer
 from raftkit.runner.instruments import progress
 from raftkit.runner.request import RunRequest
+from raftkit.runner.self_reported_runs.messages import (
+    Answer,
+    ClaimOrder,
+    LessonMissing,
+    NotPassed,
+    Passed,
+    read_answer,
+)
 from raftkit.runner.setup.find_test import find_test
 from raftkit.runner.setup.isolation import hidden_from, shared_watchdog
 from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.suite import Test
 from raftkit.worlds.sandbox import Payload, SandboxProcess, spawn_request_for, zygote_for
 
-ZYGOTE = "raftkit.runner.claims.zygote"
+ZYGOTE = "raftkit.runner.self_reported_runs.zygote"
 CPU_SHARE = 0.25
 """Of the test's limit. Servers need more time in processes of their own, so a run near the limit must be made there."""
 

@@ -4,9 +4,9 @@ from collections import Counter
 
 from raftkit.commands.grade.gradebook import RunGrade, TestGrade
 from raftkit.commands.grade.question import Topic
+from raftkit.commands.grade.questions._facts import ClassFacts, Questions
+from raftkit.commands.grade.questions._zeros import has_passed_nothing
 from raftkit.commands.grade.suite_trial import designs_for
-from raftkit.commands.grade.to_decide._facts import ClassFacts, Questions
-from raftkit.commands.grade.to_decide._zeros import has_passed_nothing
 
 TEST_COUNTS = "the test counts"
 MEND_IT = "fix the test, or remove it from the rubric"

@@ -5,14 +5,14 @@ from random import Random
 
 import pytest
 
-from raftkit.commands.needs.ingredients import INGREDIENTS, ingredients_of, take_out
-from raftkit.commands.needs.repeats import START_EVENTS, Repeats
-from raftkit.commands.needs.search import NeedsSearch
 from raftkit.commands.shrink.candidate_check import ShrinkTarget, failure_key
 from raftkit.commands.shrink.passes import is_valid
 from raftkit.commands.shrink.search import Candidate
 from raftkit.commands.shrink.size import servers_of
 from raftkit.commands.shrink.suite_tree import isolate_test, suite_text
+from raftkit.commands.triggers.ingredients import INGREDIENTS, ingredients_of, take_out
+from raftkit.commands.triggers.repeats import START_EVENTS, Repeats
+from raftkit.commands.triggers.search import NeedsSearch
 from raftkit.model import Failure, Limits, Result, Verdict, is_storm
 from raftkit.runner.request import RunRequest
 from raftkit.suite import find_tests, load_suite, suites_dir
@@ -204,7 +204,7 @@ def test_each_kind_of_fault_belongs_to_an_ingredient():
     for name in (name for name, step in STEPS.items() if issubclass(step, FaultStep)):
         tree = {"tests": {"Test": {"servers": "3", "steps": [{name: {"for": "1s"}}]}}}
         assert take_out(INGREDIENTS, tree, 1)["tests"]["Test"]["steps"] == [{"sleep": "1ms"}], (
-            f"add `{name}` to INGREDIENTS in raftkit/commands/needs/ingredients.py"
+            f"add `{name}` to INGREDIENTS in raftkit/commands/triggers/ingredients.py"
         )
 
 

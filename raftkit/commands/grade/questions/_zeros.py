@@ -10,8 +10,8 @@ from raftkit.commands.grade.output.pages._failure_groups import failing, problem
 from raftkit.commands.grade.people.decision_record import zero_stamp, zeros_shown
 from raftkit.commands.grade.people.decisions import WHOLE_CLASS
 from raftkit.commands.grade.question import GradeQuestion, PasteChoice, Topic
+from raftkit.commands.grade.questions._facts import ClassFacts, Questions, label, stamped_line
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
-from raftkit.commands.grade.to_decide._facts import ClassFacts, Questions, label, stamped_line
 from raftkit.support.text import pluralize, sanitize_line, without_numbers
 
 

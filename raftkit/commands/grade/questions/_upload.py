@@ -9,9 +9,7 @@ from raftkit.commands.grade.gradebook import scale_points
 from raftkit.commands.grade.output._tables import number
 from raftkit.commands.grade.people.roster import amount_in
 from raftkit.commands.grade.question import Topic
-from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
-from raftkit.commands.grade.tables import letters_of
-from raftkit.commands.grade.to_decide._facts import (
+from raftkit.commands.grade.questions._facts import (
     LEAVE,
     LEFT_OUT,
     MOST_CHOICES,
@@ -20,6 +18,8 @@ from raftkit.commands.grade.to_decide._facts import (
     in_rubric,
     label,
 )
+from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
+from raftkit.commands.grade.tables import letters_of
 from raftkit.support.text import sanitize_line, shorten
 
 MOST_OWNERS = 3

@@ -4,10 +4,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import permutations
 
 from raftkit.commands.grade.question import GradeQuestion, PasteChoice, Topic
+from raftkit.commands.grade.questions._code import POINTS_STAY
+from raftkit.commands.grade.questions._facts import LEAVE, ClassFacts, Questions, label, stamped_line
 from raftkit.commands.grade.submissions.same_code import SKELETON, SameCode, some_names
 from raftkit.commands.grade.submissions.submission import Person, Submission
-from raftkit.commands.grade.to_decide._code import POINTS_STAY
-from raftkit.commands.grade.to_decide._facts import LEAVE, ClassFacts, Questions, label, stamped_line
 from raftkit.support.text import sanitize_line
 
 

@@ -53,7 +53,9 @@ def make_first_build(location: Location, mode: RunMode) -> None:
     if not location.language.is_package:
         return  # before the imports, which take a twentieth of a short test's time
     from raftkit.runner.setup.go_lab import warnings_in_go
-    from raftkit.runner.setup.left_out import refuse_mode  # it imports the suites, which gotest does not need
+    from raftkit.runner.setup.unsupported_tests import (
+        refuse_mode,  # it imports the suites, which gotest does not need
+    )
     from raftkit.worlds.go import build, library_mark, toolchain_for
 
     try:

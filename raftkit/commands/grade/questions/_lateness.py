@@ -9,10 +9,10 @@ from raftkit.commands.grade.people.late_days import LateRule
 from raftkit.commands.grade.people.moodle_dates import contradicts_status, days_in, read_date
 from raftkit.commands.grade.people.stamps import NOTHING
 from raftkit.commands.grade.question import Topic
+from raftkit.commands.grade.questions._effects import effect_of_rubric
+from raftkit.commands.grade.questions._facts import ClassFacts, Questions, in_rubric
 from raftkit.commands.grade.submissions.same_code import some_names
 from raftkit.commands.grade.submissions.submission import Attempt, Person, Submission, UnpackedSubmission
-from raftkit.commands.grade.to_decide._effects import effect_of_rubric
-from raftkit.commands.grade.to_decide._facts import ClassFacts, Questions, in_rubric
 from raftkit.support.text import pluralize
 
 MOST_LATE_DAYS = 999

@@ -17,9 +17,9 @@ from raftkit.commands.grade.people.decision_lines import entries_of
 from raftkit.commands.grade.people.decisions import Decisions
 from raftkit.commands.grade.people.roster import amount_in
 from raftkit.commands.grade.question import GradeQuestion, PasteChoice, Topic
+from raftkit.commands.grade.questions._facts import ClassFacts
 from raftkit.commands.grade.rubric import Rubric
 from raftkit.commands.grade.submissions.submission import Submission
-from raftkit.commands.grade.to_decide._facts import ClassFacts
 from raftkit.errors import SuiteError
 from raftkit.support.text import sanitize_line, shorten
 

@@ -7,7 +7,7 @@ To ask a new question, add a topic to ``question.py``, and a function to one of 
 """
 
 from raftkit.commands.grade.question import GradeQuestion, Topic
-from raftkit.commands.grade.to_decide import (
+from raftkit.commands.grade.questions import (
     _code,
     _copies,
     _decided,
@@ -19,7 +19,7 @@ from raftkit.commands.grade.to_decide import (
     _upload,
     _zeros,
 )
-from raftkit.commands.grade.to_decide._facts import ClassFacts
+from raftkit.commands.grade.questions._facts import ClassFacts
 
 __all__ = ["ClassFacts", "list_questions"]
 

@@ -7,9 +7,9 @@ from collections import Counter
 from collections.abc import Iterator
 
 from raftkit.commands.grade.question import Topic
+from raftkit.commands.grade.questions._code import NO_POINTS, POINTS_STAY
+from raftkit.commands.grade.questions._facts import ClassFacts, Questions
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
-from raftkit.commands.grade.to_decide._code import NO_POINTS, POINTS_STAY
-from raftkit.commands.grade.to_decide._facts import ClassFacts, Questions
 from raftkit.contract import Edition, edition_of, locate
 from raftkit.errors import ContractError
 
