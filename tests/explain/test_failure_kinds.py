@@ -17,9 +17,10 @@ from raftkit.oracles import ORACLES
 
 ROOT = Path(raftkit.__file__).parent
 MAKERS = {
-    "Failure", "Remark", "ServerRaised", "Nonsense", "RunFailed.of", "fail", "remarks.make", "_failed", "_remark",
+    "Failure", "BehaviourWarning", "ServerRaised", "Nonsense", "RunFailed.of", "fail", "behaviour_warnings.make",
+    "_failed", "_warn",
 }  # fmt: skip
-"""Calls that take the kind of a new failure or remark."""
+"""Calls that take the kind of a new failure or warning."""
 KIND = re.compile(r"[A-Z][a-z]\w+")
 
 

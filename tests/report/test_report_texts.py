@@ -182,7 +182,7 @@ def test_quiet_shows_remarks() -> None:
     )
     screen = Lines()
     console = Console(screen, implementation="impls/mine", seeds=[7], quiet=True)
-    console.summary(CommandEnding.of([result()]), [result(behaviour_warnings=(warning,))], "seed 7", 1.25)
+    console.summary(CommandEnding.of([result()]), [result(remarks=(warning,))], "seed 7", 1.25)
     assert (screen.lines[0], screen.lines[-1][:4]) == ("warning: a habit", "PASS")
 
 

@@ -111,7 +111,7 @@ class Folders:
         """Replace the folder of a crashed server."""
         self._servers[server].folder = None if image is None else SavedFolder(self.model, image)
 
-    def for_copy(self, server: int, files: FolderMoment) -> FolderImage:
+    def for_clone(self, server: int, files: FolderMoment) -> FolderImage:
         """Return the folder for a copy of a server: the power has failed, and only what was synced is left."""
         crash = CrashedFolder(server, CLONE, NEVER - 1, files, {each.line: [] for each in files.pending}, [])
         folder = self._servers[server].folder

@@ -30,7 +30,7 @@ def build_program(package: Package, run: BatchSpec | Recipe, folder: Path) -> Go
         program = GoTestProgram(built, run.mode.clock, limits, run.mode.isolate, hidden=(str(package.root),))
         if _needs_oracles(run):
             program = with_tapped_twin(program, package, run.mode)
-        return replace(program, remarks=go_test_warnings(package.source(isolate=run.mode.isolate)))
+        return replace(program, behaviour_warnings=go_test_warnings(package.source(isolate=run.mode.isolate)))
 
 
 def _needs_oracles(run: BatchSpec | Recipe) -> bool:

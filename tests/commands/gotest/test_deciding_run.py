@@ -24,7 +24,7 @@ SKIP = Ending(Verdict.VACUOUS, Failure(kind="Skipped", summary="not today"))
 RULE = {"broken_rule": Failure(kind="VotedTwice", summary="two votes")}
 SUSPECTED = Failure(kind=INVARIANT_VIOLATION, summary="", variant="first")
 STEPS = {
-    "wrong_steps": (
+    "violations": (
         SUSPECTED,
         Failure(kind=INVARIANT_VIOLATION, summary="", variant="second", witness="a clone"),
     )
@@ -52,7 +52,7 @@ def decide(mode, endings, checks, *, has_taps=True, purpose=None, stop_ns=None, 
         def check(self, tapped, run_program, *, seeks_stall=False):
             assert mode.sought_step or tapped not in checked, "a check is too costly to make twice"
             checked.append(tapped)
-            is_seen = {"stall": seeks_stall, "wrong_steps": tapped.program.records_fields}
+            is_seen = {"stall": seeks_stall, "violations": tapped.program.records_fields}
             found = {"has_messages": True} | checks.get(tapped.ended.name, {})
             return RuleCheck(**{name: value for name, value in found.items() if is_seen.get(name, True)})
 
@@ -77,7 +77,7 @@ CASES = {
     "a checked pass": (CHECKED, {}, {}, "taps", None),
     "a broken rule": (CHECKED, {}, {"taps": RULE | STEPS}, "taps", "VotedTwice"),
     "a wrong step": (CHECKED, {}, {"taps": STEPS}, "taps", INVARIANT_VIOLATION),
-    "a wrong step without evidence": (CHECKED, {}, {"taps": {"wrong_steps": (SUSPECTED,)}}, "taps", None),
+    "a wrong step without evidence": (CHECKED, {}, {"taps": {"violations": (SUSPECTED,)}}, "taps", None),
     "a failure that taps have caused": (CHECKED, {"taps": LATE}, {}, "taps plain", None),
     "taps that end a run at once": (CHECKED, {"taps": LATE}, {"taps": {"has_messages": False}}, "taps plain", "HarnessFault"),
     "a pass whose messages cannot be read": (CHECKED, {}, {"taps": {"has_messages": False}}, "taps", None),
@@ -163,7 +163,7 @@ def test_a_finding_keeps_evidence_that_comes_long_after_its_step(witness, shown,
     whole = Failure(kind=INVARIANT_VIOLATION, summary="whole", variant="first", witness=witness)
     monkeypatch.setattr(RuleChecker, "find_step_at", lambda *_: early)
     mode = RunMode(checks_rules=True, sought_step="first")
-    run, _ = decide(mode, {}, {"taps": {"wrong_steps": (whole,)}}, purpose=ForFinding(SECOND, bool(witness)))
+    run, _ = decide(mode, {}, {"taps": {"violations": (whole,)}}, purpose=ForFinding(SECOND, bool(witness)))
     assert run.failure.summary == shown
 
 
