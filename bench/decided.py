@@ -14,9 +14,8 @@ from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 
-from raftkit.commands.when_decided.continuations import Continuations
-from raftkit.commands.when_decided.key_events import key_events
-from raftkit.commands.when_decided.search import search
+from raftkit.commands.when_decided.search import Continuations, search
+from raftkit.commands.when_decided.session import key_events
 from raftkit.model import SECOND, USUAL_MODE, Limits, Result
 from raftkit.report.failure.decided import Decided
 from raftkit.runner import RunRequest

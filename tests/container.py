@@ -45,7 +45,7 @@ def at_level(level):
     """Let this process isolate at a level during the block; skip the test if the machine does not offer it."""
     import pytest
 
-    from raftkit.worlds.sandbox import Level, _locked_process, allowing_chroot
+    from raftkit.worlds.sandbox import Level, _zygote_client, allowing_chroot
     from raftkit.worlds.sandbox._zygote_client import ZygoteClient
 
     with (
@@ -55,7 +55,7 @@ def at_level(level):
     ):
         if client.isolation().level is not level:
             pytest.skip(f"this machine is {client.isolation()}")
-        patch.setattr(_locked_process, "zygote_client", client)
+        patch.setattr(_zygote_client, "zygote_client", client)
         yield level
 
 

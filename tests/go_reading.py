@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.course.go.reader import WITHOUT_GO, GoReader
 from raftkit.course.go.syntax import GoFile
+from raftkit.course.go.text import WITHOUT_GO, GoReader
 from raftkit.worlds.go import go_reader
 
 

@@ -23,7 +23,7 @@ from raftkit.contract import APP_ADAPTER_FILE, WATCHING_ADAPTER_FILE
 from raftkit.errors import ContractError
 from raftkit.report.screen.terminal import print_text
 from raftkit.support.exit_codes import Exit
-from raftkit.support.installing import install_command
+from raftkit.support.installation import install_command
 from raftkit.support.text import pluralize, sanitize_line, sanitize_lines
 from raftkit.worlds.sandbox import isolation_here
 

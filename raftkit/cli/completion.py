@@ -38,9 +38,8 @@ def complete_runs(incomplete: str) -> list[str]:
 def complete_fields(context: typer.Context, incomplete: str) -> list[str]:
     """The fields whose changes are stored with the failure that the command line names. Nothing is run for this."""
     from raftkit.errors import RaftkitError
-    from raftkit.sessions.saved.default_failure import earlier_open_failure
     from raftkit.sessions.saved.field_changes import load_changes
-    from raftkit.sessions.saved.lookup import find_failure
+    from raftkit.sessions.saved.lookup import earlier_open_failure, find_failure
 
     # While an option lacks its value, the parser leaves the arguments before it unread.
     run = context.args[0] if context.args else context.params.get("run")

@@ -165,8 +165,7 @@ def debug_session(
     from raftkit.report.screen.lab_output import ending, heading
     from raftkit.runner.deciding_run import run_and_explain
     from raftkit.runner.instruments.debugger import Breakpoints, TimeDebugger
-    from raftkit.runner.purpose import ForDebugger
-    from raftkit.runner.request import RunRequest
+    from raftkit.runner.request import ForDebugger, RunRequest
     from raftkit.sessions.options import mode_options
     from raftkit.sessions.saved.test_names import test_name
     from raftkit.suite import find_tests, suites_dir

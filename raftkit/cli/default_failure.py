@@ -38,7 +38,7 @@ def choose_failure(name: str | None) -> ChosenRun:
         return ChosenRun(name)
 
     from raftkit.report.screen.terminal import print_error
-    from raftkit.sessions.saved.default_failure import earlier_open_failure
+    from raftkit.sessions.saved.lookup import earlier_open_failure
     from raftkit.sessions.saved.store import LAST
     from raftkit.sessions.saved.text import start_time
     from raftkit.support.text import sanitize_line

@@ -59,7 +59,7 @@ class CommandWithSettings(HelpCommand):
             if settings := read_settings(str(self.name)):
                 ctx.default_map = self._defaults(settings, typed_values)
         except SettingsError as error:
-            from raftkit.report.files.refusal import write_refusal
+            from raftkit.report.files.json_report import write_refusal
 
             # As after any other refusal, nobody may take an earlier report for this command's.
             super().parse_args(ctx, args)

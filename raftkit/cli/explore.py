@@ -11,7 +11,7 @@ from raftkit.cli.options import ImplOption, JobsOption, parse_jobs, parse_option
 from raftkit.cli.output_options import output_option
 from raftkit.commands.explore.bounds import ALL, KINDS, MOST_SERVERS, PARTS, Bounds, SnapshotBounds
 from raftkit.support.option_values import whole_number
-from raftkit.support.output_kinds import SUITE
+from raftkit.support.output_files import SUITE
 from raftkit.support.paths import advice_on_code, is_code
 
 MOST_COMMANDS, MOST_FAULTS, MOST_TIMEOUTS = 10, 4, 20
@@ -175,7 +175,7 @@ def _bounds_of_part(
 def _bounds_of_test(
     name: str, servers: str, commands: str, faults: int, kinds: tuple[str, ...] | None
 ) -> Bounds:
-    from raftkit.commands.explore.suitable_test import steps_of
+    from raftkit.commands.explore.bounds import steps_of
 
     if is_code(name):
         raise typer.BadParameter(advice_on_code(name), param_hint="NAME")

@@ -11,8 +11,7 @@ from raftkit.cli.default_failure import RunOrTraceStream, choose_failure
 from raftkit.cli.options import FromOption, ToOption, duration_ns, parse_option
 from raftkit.cli.output_options import output_option
 from raftkit.cli.tracing import traced_source
-from raftkit.support.output_files import OutputFile, refusal_of
-from raftkit.support.output_kinds import EXPORT
+from raftkit.support.output_files import EXPORT, OutputFile, refusal_of
 from raftkit.support.workflow_commands import escape_commands
 
 if TYPE_CHECKING:

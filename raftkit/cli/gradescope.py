@@ -12,8 +12,7 @@ from raftkit.cli.options import parse_option
 from raftkit.cli.output_options import output_file, output_path
 from raftkit.report.screen.terminal import print_text
 from raftkit.support.option_values import parse_duration
-from raftkit.support.output_files import OutputFile
-from raftkit.support.output_kinds import GRADESCOPE_RESULTS
+from raftkit.support.output_files import GRADESCOPE_RESULTS, OutputFile
 
 
 def init_gradescope(

@@ -11,7 +11,7 @@ from msgspec import UNSET
 
 from raftkit.course.name_filter import LAB_DEMANDS, NameFilter, parse_go_pattern, parse_keywords
 from raftkit.model import LARGEST_CLOCK_FACTOR, DiskModel, Limits, OracleSet, Profile
-from raftkit.model.log_levels import LogLevel, parse_log_level
+from raftkit.model.log_topics import LogLevel, parse_log_level
 from raftkit.report.screen.color import ColorChoice, set_color_choice
 from raftkit.sessions.options import (
     RUN_OPTIONS,

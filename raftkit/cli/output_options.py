@@ -11,13 +11,15 @@ from typing import Annotated, Any
 import typer
 
 from raftkit.support.output_files import (
+    JSON_REPORT,
+    JUNIT_REPORT,
     STANDARD_OUTPUT,
     OutputFile,
+    OutputKind,
     parse_output_path,
     refusal_of,
     take_standard_output,
 )
-from raftkit.support.output_kinds import JSON_REPORT, JUNIT_REPORT, OutputKind
 
 OUTPUT_NAMES = ("--output", "--out", "-o")
 """An option has the same names in every command. Of two long names, ``--help`` shows the first."""

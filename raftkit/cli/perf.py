@@ -61,7 +61,7 @@ def perf(
     The oracles check every run, and a Raft that fails gets no figures. A slower Raft is no failure.
     """
     from raftkit.commands.perf.session import run_perf
-    from raftkit.report.files.refusal import write_refusal
+    from raftkit.report.files.json_report import write_refusal
     from raftkit.sessions.batch.plan.options import BatchOptions
 
     remove_reports(json)

@@ -122,7 +122,7 @@ def with_refusal_as_json(command: Command) -> Command:
         try:
             return command(**values)
         except RaftkitError as error:
-            from raftkit.report.files.refusal import write_refusal
+            from raftkit.report.files.json_report import write_refusal
 
             write_refusal(error, values["common"].json)
             raise

@@ -11,7 +11,7 @@ from raftkit.cli.options import JobsOption, parse_jobs, parse_option
 from raftkit.cli.output_options import output_option
 from raftkit.cli.tracing import is_of_other_simulator, new_failure_for
 from raftkit.support.option_values import parse_duration, parse_seed
-from raftkit.support.output_kinds import SUITE
+from raftkit.support.output_files import SUITE
 
 USUAL_SECONDS = 60.0
 

@@ -228,7 +228,7 @@ def run_tests(
         # Only now is the implementation known, and with it the edition whose names the output uses.
         name_tests_as_asked(options.implementation, *names, keyword, go_run)
     if collect_only:
-        from raftkit.commands.test.listings import list_tests
+        from raftkit.commands.test.reporter import list_tests
 
         return list_tests(options)
     if watch:

@@ -11,8 +11,7 @@ from raftkit.cli.output_options import output_option
 from raftkit.cli.tracing import traced_source
 from raftkit.errors import RaftkitError
 from raftkit.report.screen.terminal import print_text
-from raftkit.support.output_files import free_path, may_replace
-from raftkit.support.output_kinds import TIMELINE
+from raftkit.support.output_files import TIMELINE, free_path, may_replace
 from raftkit.support.paths import RESULT_FILE, TRACE_FILE, relative_path
 
 

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from msgspec import UNSET
 
 from raftkit.errors import NoSuchRun
-from raftkit.model.log_levels import LogLevel
+from raftkit.model.log_topics import LogLevel
 from raftkit.sessions.batch.workers.cores_and_signals import interrupt_on_signals
 from raftkit.support.text import sanitize_line
 

@@ -58,8 +58,7 @@ def why(
     screen, size, failure = open_screen(), terminal_size(sys.stdout), find_failure(run)
     find_line_if_needed(failure)
     if field is not None:
-        from raftkit.report.failure.field_listing import field_lines
-        from raftkit.report.failure.service_field_listing import service_field_lines
+        from raftkit.report.failure.field_listing import field_lines, service_field_lines
         from raftkit.sessions.saved.field_changes import load_changes
 
         stored = load_changes(failure)

@@ -8,8 +8,7 @@ import typer
 from raftkit.cli.options import JobsOption, parse_jobs, parse_option, parse_or_refuse
 from raftkit.cli.output_options import JSON_HELP, output_file, output_path, refuse_same_file
 from raftkit.support.option_values import whole_number
-from raftkit.support.output_files import OutputFile, may_replace
-from raftkit.support.output_kinds import ZOO_JOURNAL, ZOO_MATRIX, ZOO_PAGE
+from raftkit.support.output_files import ZOO_JOURNAL, ZOO_MATRIX, ZOO_PAGE, OutputFile, may_replace
 
 USUAL_SEEDS = 20
 MOST_SEEDS = 100_000

@@ -7,9 +7,8 @@ The cluster exchanges messages with a world, and does not know in which language
 from raftkit.cluster._app_facts import Saving
 from raftkit.cluster._chosen_timeouts import ChosenTimeout, TimeoutOrder, place_in_order
 from raftkit.cluster._cluster import Cluster, ClusterOptions, ClusterTask
-from raftkit.cluster._crash_points import CrashPoint
-from raftkit.cluster._simulation import Simulation
-from raftkit.cluster._slowness import Slowness
+from raftkit.cluster._simulation import Simulation, Slowness
+from raftkit.cluster._world_output import CrashPoint
 
 __all__ = [
     "ChosenTimeout",

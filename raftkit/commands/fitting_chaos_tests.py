@@ -21,7 +21,7 @@ def tests_beyond_the_lab(implementation: str, mode: RunMode, tested: Sequence[Te
     """Return the fitting tests of what the implementation offers beyond the lab, such as reads or files of its own."""
     if not any(map(_shown_part, tested)):
         return []  # none would fit, and asking the implementation takes a run
-    from raftkit.sessions.batch.plan import offered_parts as offers  # slow to import
+    from raftkit.sessions.batch.plan import batch_tests as offers
 
     parts = offers.offered_parts(implementation, mode)
     return fitting_chaos_tests(offers.tests_of_parts(parts) + offers.tests_of_files(implementation), tested)

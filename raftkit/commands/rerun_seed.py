@@ -19,9 +19,8 @@ from raftkit.report.reported_result import ReportedResult, repeat_command
 from raftkit.report.screen.terminal import say
 from raftkit.runner.repeating.recipe import Recipe, recipe
 from raftkit.runner.repeating.tested_source import implementation
-from raftkit.runner.setup.find_test import find_test
-from raftkit.runner.setup.subject import scope_for
-from raftkit.sessions.batch.record.run_folder import (
+from raftkit.runner.setup.find_test import find_test, scope_for
+from raftkit.sessions.batch.record.result_writer import (
     case_folder,
     repeat_gotest,
     write_run_folder,

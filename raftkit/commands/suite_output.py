@@ -7,8 +7,7 @@ from pathlib import Path
 
 from raftkit.errors import RaftkitError
 from raftkit.report.reported_result import repeat_command
-from raftkit.support.output_files import OutputFile, refusal_of
-from raftkit.support.output_kinds import SUITE
+from raftkit.support.output_files import SUITE, OutputFile, refusal_of
 from raftkit.support.text import sanitize_line
 
 _FOLDERS_OF_ABSOLUTE_PATH = re.compile(r"""(?<![^\s'"`(\[=])/(?:[^\s/'"`]+/)+""")

@@ -12,14 +12,14 @@ from raftkit.commands.trace_at_level import note_if_level_only_hides
 from raftkit.course.names import name_among
 from raftkit.errors import NoSuchRun
 from raftkit.model import Clock, Result, Verdict
-from raftkit.model.log_levels import DEFAULT_LEVEL, LogLevel
+from raftkit.model.log_topics import DEFAULT_LEVEL, LogLevel
 from raftkit.report.other_simulator import both_versions
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.repeating.recipe import SavedFailure, recipe, use_recorded_go
 from raftkit.runner.request import RunRequest
 from raftkit.sessions.batch.plan.spec import load_spec
 from raftkit.sessions.batch.record.journal import earlier_runs
-from raftkit.sessions.batch.record.run_folder import case_folder, suite_of
+from raftkit.sessions.batch.record.result_writer import case_folder, suite_of
 from raftkit.sessions.gotest.replay import run_traced
 from raftkit.sessions.saved.history import STRESS_FILE, SavedRun
 from raftkit.sessions.saved.log_source import RecordedTrace

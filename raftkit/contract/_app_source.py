@@ -5,8 +5,7 @@ from collections.abc import Iterator
 from itertools import islice
 from pathlib import Path
 
-from raftkit.contract._raft_class import is_test
-from raftkit.contract._walk import walk
+from raftkit.contract._raft_class import is_test, walk
 from raftkit.course.go.text import read_text
 from raftkit.course.import_statements import read_imports
 

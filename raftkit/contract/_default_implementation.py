@@ -12,9 +12,14 @@ from pathlib import Path
 from raftkit.contract._app_source import is_app_adapter
 from raftkit.contract._go_lab import go_labs, go_service, refuse_go_without_raft, usual_go_labs
 from raftkit.contract._other_raft import app_without_adapter, refuse_other_raft, refuse_second_raft
-from raftkit.contract._program import program_in
-from raftkit.contract._raft_class import defines_raft, defines_service, is_test, modules_imported_by
-from raftkit.contract._walk import walk
+from raftkit.contract._raft_class import (
+    defines_raft,
+    defines_service,
+    is_test,
+    modules_imported_by,
+    program_in,
+    walk,
+)
 from raftkit.course.go.text import read_text
 from raftkit.course.import_statements import read_imports
 from raftkit.errors import ContractError

@@ -5,14 +5,14 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from raftkit.contract._other_raft import GO_ADAPTER, other_raft
-from raftkit.contract._walk import walk
+from raftkit.contract._raft_class import walk
 from raftkit.course.editions import folders_of, is_package
 from raftkit.course.forks import fork_of
 from raftkit.course.go import text
 from raftkit.course.go.command import go_command
 from raftkit.course.go.course_files import TESTER_PACKAGES, has_remains_of, with_imported
-from raftkit.course.go.reader import WITHOUT_GO
 from raftkit.course.go.syntax import GoFile, find
+from raftkit.course.go.text import WITHOUT_GO
 from raftkit.errors import ContractError
 
 WITHOUT_NAME = "lab"

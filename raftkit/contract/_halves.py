@@ -10,7 +10,7 @@ from raftkit.contract._default_implementation import (
 )
 from raftkit.contract._locate import DataModel, Location, Service, locate
 from raftkit.course.editions import EDITIONS, edition_of_lab
-from raftkit.course.go.reader import WITHOUT_GO
+from raftkit.course.go.text import WITHOUT_GO
 from raftkit.course.names import SERVICE_NAMINGS, Naming
 from raftkit.support.paths import impls_dir
 

@@ -3,14 +3,13 @@
 import difflib
 import dis
 import inspect
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from types import ModuleType
 from typing import Any
 
 from raftkit.contract._app_source import declared_cluster_size, declared_saving, is_app_adapter
-from raftkit.contract._mismatches import all_mismatches
 from raftkit.contract._optional_parts import has_method, optional_parts
 from raftkit.contract._other_raft import ADAPTER
 from raftkit.contract._raft_class import RAFT_METHODS, RAFT_NAME
@@ -405,3 +404,38 @@ def _line(thing: Any) -> int:
         return inspect.getsourcelines(thing)[1]
     except (OSError, TypeError):
         return 1
+
+
+# One error for all differences between a Raft and the interface, so that one run shows all that is to be done.
+
+
+def all_mismatches(
+    subject: str, errors: Sequence[ContractError], *, where: str, advice: str
+) -> ContractError:
+    """Join errors about a class or a package; their numbers connect what was found with what is wanted."""
+    if len(errors) == 1:
+        (only,) = errors
+        return ContractError(
+            only.message,
+            where=only.where,
+            found=only.found,
+            wanted=only.wanted,
+            advice=advice,
+            refusal=only.refusal,
+        )
+    found: list[str] = []
+    details = {""}
+    for number, error in enumerate(errors, 1):
+        found.append(f"{number}. {error.message}")
+        if error.found not in details:  # each missing method comes with the same list of the others
+            details.add(error.found)
+            found += [f"   {line}" for line in error.found.splitlines()]
+    return ContractError(
+        f"{subject} differs from raftkit's interface in {len(errors)} ways",
+        where=where,
+        found="\n".join(found),
+        wanted="\n".join(
+            f"{number}. {error.wanted}" for number, error in enumerate(errors, 1) if error.wanted
+        ),
+        advice=advice,
+    )

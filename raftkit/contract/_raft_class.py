@@ -1,8 +1,11 @@
-"""Does a Python file define an implementation? The file is parsed for that, never imported."""
+"""Finds the files that may be an implementation: a Python file that defines a Raft, or a program."""
 
 import ast
+import os
 import re
 import warnings
+from collections import deque
+from collections.abc import Iterator
 from pathlib import Path
 
 from raftkit.course.import_statements import read_imports
@@ -14,6 +17,16 @@ RAFT_METHODS = ("start", "get_state")
 _WORTH_PARSING = re.compile(rb"\bclass[ \t]+Raft\b|\bdef[ \t]+get_state\b")
 _BROKEN_BUT_RAFT = re.compile(rb"^class[ \t]+Raft\b", re.MULTILINE)
 _CLASS_OF_SERVICE = re.compile(rb"^class[ \t]+(?:KVServer|Clerk)\b", re.MULTILINE)
+OWN_NAME = "raft"
+"""A program that stands for its folder is called so, with any suffix."""
+_BEGINNINGS = (b"#!", b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe")
+"""A script that names its interpreter, and what Linux and macOS run."""
+_OTHERS = (".py", ".pyw", ".go")
+MOST_FOLDERS = 5_000
+"""The search ends there, so that it is quick in a home folder as well."""
+_OF_OTHERS = frozenset({"node_modules", "site-packages", "vendor", "__pycache__"})
+_MARKS_OF_OTHERS = ("pyvenv.cfg", "conda-meta", "raftkit/contract/_raft_class.py")
+"""A Python environment has one of these, and so has a checkout of raftkit, with its many Rafts."""
 
 
 def defines_raft(file: Path) -> bool:
@@ -94,3 +107,69 @@ def _parse_or_raise(text: bytes, file_name: str = "<unknown>") -> ast.Module:
 def _is_raft(node: ast.ClassDef) -> bool:
     methods = {each.name for each in node.body if isinstance(each, ast.FunctionDef | ast.AsyncFunctionDef)}
     return node.name == RAFT_NAME or methods.issuperset(RAFT_METHODS)
+
+
+def is_program(path: Path) -> bool:
+    """Whether a file can be run as it is; Python and Go are looked at as what they are."""
+    return (
+        path.suffix not in _OTHERS
+        and path.is_file()
+        and os.access(path, os.X_OK)
+        and _beginning(path).startswith(_BEGINNINGS)
+        and not (path.suffix == "" and defines_raft(path))
+    )
+
+
+def could_be_program(path: Path) -> bool:
+    """Whether a file is a script that only lacks the right to be run."""
+    return path.is_file() and _beginning(path).startswith(b"#!")
+
+
+def program_in(folder: Path) -> Path | None:
+    """The program that a folder stands for."""
+    found = [
+        path for path in sorted(folder.glob(f"{OWN_NAME}*")) if path.stem == OWN_NAME and is_program(path)
+    ]
+    return found[0] if found else None
+
+
+def program_files(program: Path) -> list[Path]:
+    """The program, and what it may load from beside it: files of the same kind.
+
+    A compiled program loads no such files. Beside ``a.out``, they would be logs such as ``nohup.out``.
+    """
+    may_load_files = program.suffix and could_be_program(program)
+    beside = sorted(program.parent.glob(f"*{program.suffix}")) if may_load_files else []
+    return [program, *(path for path in beside if path != program and path.is_file())]
+
+
+def _beginning(path: Path) -> bytes:
+    try:
+        with path.open("rb") as file:
+            return file.read(4)
+    except OSError:
+        return b""
+
+
+def walk(top: Path) -> Iterator[tuple[Path, list[str]]]:
+    """Yield a folder and those below it, the nearest first, each with the sorted names of its files.
+
+    Hidden names, other people's packages and folders that cannot be read are left out.
+    """
+    waiting, seen = deque([top]), set[str]()
+    while waiting and len(seen) < MOST_FOLDERS:
+        folder = waiting.popleft()
+        real = os.path.realpath(folder)
+        is_foreign = any(os.path.exists(folder / mark) for mark in _MARKS_OF_OTHERS)
+        if real in seen or (is_foreign and folder != top):
+            continue
+        seen.add(real)
+        try:
+            names = sorted(name for name in os.listdir(folder) if not name.startswith("."))
+        except OSError:
+            continue
+        yield folder, [name for name in names if os.path.isfile(folder / name)]
+        if not is_foreign or (folder / "pyvenv.cfg").exists():  # `python -m venv .` makes one of a project
+            waiting += (
+                folder / name for name in names if name not in _OF_OTHERS and os.path.isdir(folder / name)
+            )

@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from enum import Flag, auto
 from pathlib import Path
 
-from raftkit.contract._declared_parts import go_parts
 from raftkit.contract._go_lab import BUILT, go_files
-from raftkit.contract._program import program_files
+from raftkit.contract._optional_parts import go_parts
+from raftkit.contract._raft_class import program_files
 from raftkit.model import OptionalParts
 
 MOST_FILES = 500

@@ -19,7 +19,7 @@ from pathlib import Path
 from raftkit.course import testers
 from raftkit.course.forks import fork_of
 from raftkit.course.go.marks import Marks
-from raftkit.course.go.reader import WITHOUT_GO, GoReader
+from raftkit.course.go.text import WITHOUT_GO, GoReader
 from raftkit.course.tinykv import HINT, is_tinykv, is_unwritten
 
 LABS = ("raft", "kvsrv", "lock", "rsm", "kvraft", "shardmaster", "shardctrler", "shardkv")

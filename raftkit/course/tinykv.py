@@ -2,8 +2,7 @@
 
 from pathlib import Path
 
-from raftkit.course.go.reader import WITHOUT_GO, GoReader
-from raftkit.course.go.text import find_make, package_code
+from raftkit.course.go.text import WITHOUT_GO, GoReader, find_make, package_code
 
 HINT = "TinyKV: raftkit's 2A to 2C test project 2A, and 2D tests project 2C. S0 is id 1."
 

@@ -12,13 +12,13 @@ of the facts.
 
 from dataclasses import dataclass, replace
 
-from raftkit.explain._subject import context_of
 from raftkit.explain.cause import Cause, Grounds, Hint
 from raftkit.explain.from_trace.votes import vote_of_clone
 from raftkit.explain.go_words import go_text
+from raftkit.explain.story import context_of
 from raftkit.model import BareCause, Code, CodeBasis, Explanation, Failure, FieldFact
 from raftkit.model.failure_kinds import Trait, has_trait, is_crash, rule_of
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -22,7 +22,7 @@ from raftkit.support.text import listed
 from raftkit.trace import Event, RpcSent
 from raftkit.trace.calls import Call
 from raftkit.trace.causality import server_of
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 if TYPE_CHECKING:
     from raftkit.invariants.recording.incarnation import Place

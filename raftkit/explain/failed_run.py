@@ -6,10 +6,9 @@ from typing import TYPE_CHECKING, Protocol
 
 from raftkit.course.go.syntax import GoFile
 from raftkit.model import Code, Failure, Result
-from raftkit.model.file_changes import CrashedFolder, MadeChange
-from raftkit.model.first_timeouts import FirstTimeouts
-from raftkit.model.repair import Repair
-from raftkit.trace.run_history import RunHistory
+from raftkit.model.evidence import FirstTimeouts
+from raftkit.model.files import CrashedFolder, MadeChange, Repair
+from raftkit.trace.history import RunHistory
 
 if TYPE_CHECKING:
     from raftkit.invariants.recording.history import History

@@ -18,10 +18,10 @@ from raftkit.explain.slow_timers import slow_timers
 from raftkit.explain.story import cause_in_trace, follows_service
 from raftkit.model import INVARIANT_VIOLATION, NO_STATEMENT, Failure, Result, Verdict
 from raftkit.trace import Event
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 if TYPE_CHECKING:
-    from raftkit.explain.instrumented.states import ServerState
+    from raftkit.explain.instrumented.field_changes import ServerState
     from raftkit.invariants.recording.history import History
     from raftkit.invariants.recording.records import Recording
     from raftkit.trace.clones import Clones
@@ -60,7 +60,7 @@ def explain(
             failure = replace(failure, last_output=history.last_output(failure.servers))
         recorded = None
         if recording is not None:
-            from raftkit.explain.instrumented.server_states import states_of
+            from raftkit.explain.instrumented.recorded_changes import states_of
             from raftkit.invariants.recording.asides import without_asides
             from raftkit.invariants.recording.history import History
 

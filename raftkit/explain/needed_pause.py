@@ -11,15 +11,15 @@ from dataclasses import replace
 from functools import partial
 from itertools import takewhile
 
-from raftkit.explain.instrumented.states import ServerState, read_states
+from raftkit.explain.instrumented.field_changes import ServerState, read_states
 from raftkit.explain.wording import held_text
 from raftkit.model import MS, CodeBasis, CodeMoment, Failure, Result, machine_name, seconds
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.model.injected_pauses import LastPause, NeededPause, PlaceKind
 from raftkit.support.text import pluralize, sanitize_line, shorten
 from raftkit.trace import Applied, Event, Held, Persisted, RpcReplied, ServerCrashed, read_trace
+from raftkit.trace.history import RunHistory
 from raftkit.trace.log_lines import count_events
-from raftkit.trace.run_history import RunHistory
 
 MOST_REPEATS = 40
 LIKELY_PAUSES = 5

@@ -8,10 +8,10 @@ from statistics import median
 
 from raftkit.explain.cause import Cause, Grounds
 from raftkit.explain.failed_run import FailedRun
-from raftkit.explain.from_trace.candidacies import candidacies, find_long_pause
+from raftkit.explain.from_trace.timers import candidacies, find_long_pause
 from raftkit.model import LARGEST_CLOCK_FACTOR, MS, SECOND, Failure, Result
+from raftkit.model.evidence import FirstTimeouts
 from raftkit.model.failure_kinds import is_overdue
-from raftkit.model.first_timeouts import FirstTimeouts
 
 SLOW_NS = 2 * SECOND
 """With a longer timeout, one split vote uses up the 5 s that the tests wait for a leader."""

@@ -1,10 +1,11 @@
-"""What a group looked like when it made no progress: who led, who was reachable, and what stood still."""
+"""Where a test has run out of time: its last wait, and what the group looked like when it made no progress."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterable, Iterator
 
 from raftkit.explain.cause import at, listed_servers
 from raftkit.explain.moments._servers import who_lacks_what
-from raftkit.model import SECOND
+from raftkit.model import SECOND, Failure
+from raftkit.model.failure_kinds import is_overdue
 from raftkit.support.text import pluralize
 from raftkit.trace import (
     Connected,
@@ -14,9 +15,10 @@ from raftkit.trace import (
     FaultEnded,
     NetworkChanged,
     ServerCrashed,
+    StepBegan,
 )
 from raftkit.trace.calls import Call
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 LATELY_NS = 2 * SECOND
 """The lab's tester waits so long for one command."""
@@ -84,3 +86,37 @@ def _no_leader_text(calls: list[Call]) -> str:
         f"there were candidates in {pluralize(len(terms), 'term')}" if terms else "none asked for votes"
     )
     return f"none of them acted as leader, and {elections}"
+
+
+# The wait in which a test has run out of time. A delay explains a timeout only if it covers most of that.
+
+_TIMEOUTS = ("TestLimitExceeded", "NoAttemptSucceeded", "MembersDiffer", "ReadNeverEnds", "NothingAnswered")
+
+
+def is_timeout(failure: Failure) -> bool:
+    """Whether a test has failed because it waited in vain."""
+    return is_overdue(failure.kind) or failure.kind in _TIMEOUTS or failure.any_evidence.no_acceptor
+
+
+class LastWait:
+    """It begins with the test's last step of a second or more. A quick check judges the sleep before it."""
+
+    def __init__(self, history: RunHistory) -> None:
+        self._end_ns = history.end_ns
+        self.began_ns = self._last_of(history.all(StepBegan))
+        self._retried_ns = max(self.began_ns, self._last_of(history.starts))
+
+    def _last_of(self, events: Iterable[Event]) -> int:
+        return max((each.at_ns for each in events if each.at_ns <= self._end_ns - SECOND), default=0)
+
+    def is_covered(self, delays: Collection[tuple[int, int]]) -> bool:
+        """Whether delays fill more than half of it, or of the wait for the last command that it has started."""
+        return self._fill_half(delays, self.began_ns) or self._fill_half(delays, self._retried_ns)
+
+    def _fill_half(self, delays: Iterable[tuple[int, int]], began_ns: int) -> bool:
+        covered_ns, reached_ns = 0, began_ns
+        for first_ns, last_ns in sorted(delays):
+            if (last_ns := min(last_ns, self._end_ns)) > reached_ns:
+                covered_ns += last_ns - max(first_ns, reached_ns)
+                reached_ns = last_ns
+        return 2 * covered_ns > self._end_ns - began_ns

@@ -1,7 +1,7 @@
 """What has never happened on any server although it was due: the usual sign of a function that is not written yet.
 
 Each requirement is a fact of the trace, so it holds for any Raft. An instrumented run then looks at the source
-(``instrumented/unwritten.py``). If a statement exists that would meet it, the function is written and wrong, and the
+(``instrumented/stubs.py``). If a statement exists that would meet it, the function is written and wrong, and the
 invariants explain it.
 """
 
@@ -26,7 +26,7 @@ from raftkit.trace import (
 )
 from raftkit.trace.calls import Handling
 from raftkit.trace.causality import server_of
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 PATIENCE_NS = SECOND
 """A requirement is due after this time. The lab's election timeouts and heartbeats are all shorter."""

@@ -1,15 +1,19 @@
-"""A value from a message or a clerk's call, in little space."""
+"""Short words for a value, for what a request shows of its sender's log, and for a change of a file."""
 
 from typing import Any
 
 from raftkit.linearizability import excerpt, first_difference, without_padding
-from raftkit.support.text import sanitize_line, shorten
+from raftkit.support.text import sanitize_line, short_repr, shorten
+from raftkit.trace import Persisted, PowerLost
+from raftkit.trace.calls import Call
+from raftkit.trace.messages import field, number
 
 _LONGEST_VALUE = 120
 """Characters: a request with a few entries fits, and a snapshot's bytes do not fill the screen."""
 _AROUND_DIFFERENCE = _LONGEST_VALUE - len("……")
 _LONGEST_READ = 4000
 """Characters that are cleaned before the cut. A hostile value may have megabytes."""
+LONGEST_PATH = 40
 
 
 def format_value(value: Any) -> str:
@@ -50,3 +54,43 @@ def _compact(value: Any) -> str:
     if type(value) is list:
         return "[" + " ".join(_compact(part) for part in value) + "]"
     return "" if value is None else without_padding(str(value))
+
+
+# Words for what a request shows of its sender's log. ``wording/`` has those for whole events.
+
+
+def entry_text(call: Call, index: int) -> str:
+    """``index 1 (command 11, term 1)``; only the index if the trace has left the entry out."""
+    entry = call.raw_entries().get(index)
+    if (command := field(entry, "command")) is None:
+        return f"index {index}"
+    return f"index {index} (command {short_repr(command)}, term {number(entry, 'term')})"
+
+
+def path_text(path: str) -> str:
+    """Return a path in a server's folder, as a sentence has it."""
+    return "its folder" if path in ("", ".") else shorten(path, LONGEST_PATH)
+
+
+def change_text(event: Persisted) -> str:
+    """Return what follows the operation's verb: ``61 B to log``."""
+    file = path_text(event.file)
+    return {
+        "rename": f"{path_text(event.old_file)} to {file}",
+        "append": f"{event.bytes} B to {file}",
+        "overwrite": f"{event.bytes} B of {file}",
+        "truncate": f"{file} to {event.offset} B",
+        "extend": f"{file} to {event.offset} B",
+    }.get(event.operation, file)
+
+
+def change_done(event: Persisted) -> str:
+    """Return ``appended 61 B to log``."""
+    verb = "overwrote" if event.operation == "overwrite" else f"{event.operation.removesuffix('e')}ed"
+    return f"{verb} {change_text(event)}"
+
+
+def loss_text(event: PowerLost) -> str:
+    """Return what a server finds after a power loss."""
+    files = ", ".join(map(path_text, event.files))
+    return f"that a power loss dropped {event.lost} and partly wrote {event.torn} of its changes, in {files}"

@@ -13,12 +13,11 @@ A step with a ``witness`` is a confirmed violation of safety, and fails the comm
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from raftkit.invariants.objections import unconfirmed_convention
 from raftkit.invariants.recording.field_validation import find_doubts
 from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.log import Field
 from raftkit.invariants.recording.records import Recording
-from raftkit.invariants.recording.variables import Field
-from raftkit.invariants.rule import Certainty, Invariant, RunSort
+from raftkit.invariants.rule import Certainty, Invariant, RunSort, unconfirmed_convention
 from raftkit.invariants.rules import INVARIANTS
 from raftkit.invariants.violation import Violation
 from raftkit.invariants.violation_kinds import ViolationKind
@@ -28,7 +27,7 @@ from raftkit.support.text import listed
 from raftkit.trace import Event
 from raftkit.trace.clones import Clones
 from raftkit.trace.conventions import Convention
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 CHECKED_RULES = tuple(rule for rule in INVARIANTS if rule.certainty is not Certainty.HINT)
 

@@ -2,7 +2,7 @@
 
 from raftkit.trace import Applied
 from raftkit.trace.calls import Call
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 
 def field_text(call: Call, key: object) -> str:

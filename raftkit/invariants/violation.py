@@ -7,11 +7,11 @@ from enum import Enum, auto
 from raftkit.invariants.harm import Harm
 from raftkit.invariants.recording.field_validation import Doubt
 from raftkit.invariants.recording.incarnation import Place, TraceMark
-from raftkit.invariants.recording.variables import Field, State
+from raftkit.invariants.recording.log import Field, State
 from raftkit.invariants.violation_kinds import Inputs, ViolationKind
 from raftkit.model import LATE_INDEX_NS, MS, SECOND, BugPattern
+from raftkit.model.evidence import Promise
 from raftkit.model.paper_rules import PaperRule
-from raftkit.model.promise import Promise
 from raftkit.support.text import listed
 from raftkit.trace import RpcReplied, RpcSent
 

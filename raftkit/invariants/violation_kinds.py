@@ -3,7 +3,7 @@
 from enum import Enum
 
 from raftkit.invariants.harm import SAFETY, Harm
-from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.recording.log import Field
 from raftkit.model import paper_rules as paper
 from raftkit.model import remedies
 

@@ -9,8 +9,7 @@ Distances are those of reading, not of time: moments keep their order, and label
 from collections.abc import Callable
 from itertools import pairwise
 
-from raftkit.linearizability._counterexample import Counterexample
-from raftkit.linearizability._excerpts import excerpt
+from raftkit.linearizability._counterexample import Counterexample, excerpt
 from raftkit.linearizability._history import Action, Kind, Operation, Outcome, Result, VersionedResult
 from raftkit.model import seconds
 from raftkit.support.text import pluralize

@@ -1,9 +1,41 @@
 """What a check saw besides servers, term and index, and what the trace does not show: data for explanations."""
 
 from dataclasses import dataclass
+from enum import StrEnum
+from typing import NamedTuple
 
 from raftkit.model._explanation import ThreadPlace
-from raftkit.model.promise import Promise
+
+# What a server promises by a message, and so must still know after a restart (Raft §5.1, Figure 2).
+
+
+class PromiseKind(StrEnum):
+    """The three things that a server saves."""
+
+    TERM = "term"
+    VOTE = "vote"
+    ENTRY = "entry"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Promise:
+    """A server has said yes in a term.
+
+    Attributes:
+        term: That of the message. For an entry, it is the entry's own term.
+        candidate: Who got the vote.
+        index: Where the entry is, as messages count.
+        is_plainly_unsaved: Whether the server's last save is older than that term or entry, and so cannot have it.
+        line: Where the trace has the message, if the run fails only later. The clone needs the disk of that line.
+    """
+
+    kind: PromiseKind
+    server: int
+    term: int
+    candidate: int | None = None
+    index: int = 0
+    is_plainly_unsaved: bool = False
+    line: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -180,3 +212,14 @@ class Evidence:
 
 
 NO_EVIDENCE = Evidence()
+
+
+class FirstTimeouts(NamedTuple):
+    """How long each server has waited before its first election; empty if one has never begun any.
+
+    Attributes:
+        are_certain: False if no election was recognised, so that an unknown request was taken for one.
+    """
+
+    times_ns: list[int]
+    are_certain: bool = False

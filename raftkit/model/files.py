@@ -4,7 +4,8 @@ A file or a folder is a *node*, as an inode is in Unix. Folders have odd numbers
 """
 
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from enum import StrEnum
 
 import msgspec
@@ -22,6 +23,10 @@ LONGEST_PATH = 1_000
 PAGE = 4096
 SECTOR = 512
 MOST_CALLERS = 2
+NEVER = 1 << 62
+"""A line after all lines of a trace."""
+CLONE = 0
+"""In the place of an incarnation: the clones of a server that are started after the test, to try its promises."""
 
 
 class FolderOperation(StrEnum):
@@ -220,3 +225,93 @@ def is_folder(node: int) -> bool:
 def is_name(name: str) -> bool:
     """Whether a folder can hold this name."""
     return name not in ("", ".", "..") and "/" not in name and "\0" not in name and len(name) <= LONGEST_NAME
+
+
+@dataclass(slots=True, eq=False)
+class MadeChange:
+    """A change, with its line in the trace.
+
+    Attributes:
+        durable_from: The line from which a power loss leaves it as it is.
+        sync_has_failed: Whether a sync that covered it has failed.
+    """
+
+    change: FileChange
+    line: int
+    at_ns: int
+    durable_from: int = NEVER
+    sync_has_failed: bool = False
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class FolderMoment:
+    """A folder at a line of the trace. Taking one costs nothing: it shares the list, which only grows."""
+
+    base: FolderImage
+    log: list[MadeChange]
+    line: int
+
+    @property
+    def changes(self) -> list[MadeChange]:
+        return [each for each in self.log if each.line <= self.line]
+
+    @property
+    def pending(self) -> list[MadeChange]:
+        return [each for each in self.changes if each.durable_from > self.line]
+
+    def image(self, left: Mapping[int, Sequence[FileChange]], more: Iterable[FileChange] = ()) -> FolderImage:
+        """Return the contents, if only these pieces are ``left`` of the changes at some lines, and ``more`` follow."""
+        contents = FolderContents(self.base)
+        pieces = [piece for each in self.changes for piece in left.get(each.line, (each.change,))]
+        for piece in (*pieces, *more):
+            contents.take(piece)
+        return contents.image()
+
+    def __eq__(self, other: object) -> bool:
+        """Whether both have the same durable bytes."""
+        return isinstance(other, FolderMoment) and self._durable() == other._durable()
+
+    def __hash__(self) -> int:
+        return 0
+
+    def _durable(self) -> list[bytes]:
+        return sorted(self.image({each.line: () for each in self.pending}).files.values())
+
+
+@dataclass(frozen=True, slots=True)
+class CrashedFolder:
+    """What a crash has done to a folder.
+
+    Attributes:
+        left: What is left of each change that has not survived whole, by its line.
+        cut_off: The changes that the server would have made next.
+    """
+
+    server: int
+    incarnation: int
+    at_ns: int
+    files: FolderMoment
+    left: dict[int, list[FileChange]]
+    cut_off: list[MadeChange]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Repair:
+    """How a run differs from that of its seed, in order to find out which change of a file has made it fail.
+
+    Attributes:
+        server: With ``incarnation``, the crash that goes otherwise.
+        restored: The changes up to this line of the trace survive. Those that the crash has cut off count on from it.
+        dropped: The changes from this line on do not happen.
+        harmless_from_ns: From this moment on, other crashes lose nothing, and cut off no change.
+        flushed: The file and the line whose writes are flushed and synced before each message.
+        spares_disks: Whether no fault makes a write or a sync fail.
+    """
+
+    server: int = -1
+    incarnation: int = -1
+    restored: int = 0
+    dropped: int = NEVER
+    harmless_from_ns: int = NEVER
+    flushed: tuple[str, int] | None = None
+    spares_disks: bool = False

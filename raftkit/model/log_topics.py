@@ -3,6 +3,8 @@
 import re
 from typing import Any
 
+from msgspec import UNSET, UnsetType
+
 PRINTED = "PRNT"
 """The topic of text."""
 WATCH_TOPIC = "WATCH"
@@ -24,6 +26,16 @@ _LEVELS = {
 """The names that the libraries use, and the one that raftkit gives."""
 _TOPIC_OF_LEVEL = {"debug": "TRCE", "info": "INFO", "warning": "WARN", "error": "ERRO", "critical": "ERRO"}
 _LEVEL_OF_TOPIC = {"TRCE": "debug", "INFO": "info", "WARN": "warning", "ERRO": "error"}
+LogLevel = int | UnsetType
+"""msgspec writes no key for ``UNSET``, so a run without a level is stored as it was before the option existed."""
+
+DEFAULT_LEVEL = 30
+"""WARNING. Python's ``logging`` drops the records below it, unless a program sets another level."""
+HIGHEST_LEVEL = 1_000_000
+
+# These are the numbers of `logging`, which most commands never import.
+_LEVEL_NUMBERS = {"NOTSET": 0, "DEBUG": 10, "INFO": 20, "WARNING": 30, "ERROR": 40, "CRITICAL": 50}
+_ALIASES = {"WARN": "WARNING", "FATAL": "CRITICAL"}
 
 
 def level_named(name: object) -> str | None:
@@ -50,3 +62,37 @@ def names_of_level(level: str | None) -> frozenset[str]:
     if level is None:
         return frozenset()
     return frozenset({level.upper(), _TOPIC_OF_LEVEL[level]})
+
+
+def parse_log_level(text: str) -> int:
+    """Return the level with this name, in any case, or with this number. pytest accepts the same.
+
+    Raises:
+        ValueError: It is neither.
+    """
+    name = _ALIASES.get(text.upper(), text.upper())
+    if name in _LEVEL_NUMBERS:
+        return _LEVEL_NUMBERS[name]
+    if text.isdecimal() and float(text) <= HIGHEST_LEVEL:
+        return int(text)
+    raise ValueError(
+        f"{text!r} is not a log level: write DEBUG, INFO, WARNING, ERROR, CRITICAL, "
+        f"or a number from 0 to {HIGHEST_LEVEL}"
+    )
+
+
+def log_level_text(level: int) -> str:
+    """Return ``INFO`` for 20, and ``25`` for 25."""
+    for name, number in _LEVEL_NUMBERS.items():
+        if number == level:
+            return name
+    return str(level)
+
+
+def is_below(line_level: str | int | None, chosen: LogLevel) -> bool:
+    """Whether ``--log-level`` hides a line. Its level is a number or a name such as ``info``; text has none."""
+    if line_level is None or chosen is UNSET:
+        return False
+    if isinstance(line_level, str):
+        return _LEVEL_NUMBERS[line_level.upper()] < chosen
+    return line_level < chosen

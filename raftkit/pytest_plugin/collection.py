@@ -1,7 +1,7 @@
 """Makes an item for each run: from the plan of ``raftkit test``, or from the suite files that plain pytest finds."""
 
 import os
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from itertools import groupby
 from pathlib import Path
 from typing import Any
@@ -10,19 +10,97 @@ import pytest
 
 from raftkit.course.name_filter import parse_go_pattern, parse_keywords
 from raftkit.course.names import names_of
-from raftkit.errors import SuiteError
-from raftkit.model import Profile
+from raftkit.errors import ContractError, SuiteError
+from raftkit.model import Profile, Result, Verdict
 from raftkit.pytest_plugin.failed_seeds import key_of_test
-from raftkit.pytest_plugin.handover import choices_of, plan_from_command
-from raftkit.pytest_plugin.items import SuiteItem
-from raftkit.pytest_plugin.messages import ItemsCollected
+from raftkit.pytest_plugin.handover import choices_of, plan_from_command, settings_of
+from raftkit.pytest_plugin.messages import (
+    FilesChanged,
+    ImplementationRefused,
+    ItemsCollected,
+    RunResult,
+    encode,
+)
 from raftkit.pytest_plugin.project import refuse_other_project, setting
-from raftkit.pytest_plugin.start_order import start_order
 from raftkit.pytest_plugin.worker import worker_of
+from raftkit.runner.repeating.one_version import SourceChanged
 from raftkit.sessions.profiles import is_skipped
 from raftkit.sessions.test_session.plan import SessionPlan, SessionRun, result_order_key
+from raftkit.sessions.test_session.records import basic_record
 from raftkit.suite import Test, find_tests, load_suite
+from raftkit.support.installation import pasteable
 from raftkit.support.paths import relative_path, suites_dir
+from raftkit.support.text import sanitize_lines
+from raftkit.support.workflow_commands import escape_commands
+
+# The pytest item of one run. It turns the run's verdict into pytest's outcome.
+
+
+class ItemFailed(Exception):
+    """Tells pytest that a run has not passed."""
+
+    def __init__(self, result: Result) -> None:
+        self.result = result
+        super().__init__(result.reason)
+
+
+class SuiteItem(pytest.Item):
+    """One test with one seed.
+
+    Attributes:
+        position: The run's index in the plan. ``assign_positions`` sets it at the end of the collection.
+        raftkit_message: After the run, the encoded message for the controller. ``pytest_runtest_makereport`` puts it on
+            the item's report.
+    """
+
+    def __init__(self, *, run: SessionRun, **kwargs: Any) -> None:
+        super().__init__(**kwargs)
+        self.run = run
+        self.position = 0
+        self.raftkit_message: str | None = None
+
+    def runtest(self) -> None:
+        """Make the run in this process's runner child."""
+        worker = worker_of(self.config)
+        if self.run.waits and not worker.wait_for_first_runs():
+            pytest.skip("not run: an earlier test did not pass")
+        try:
+            result = worker.run(self.position)
+        except SourceChanged as change:
+            self.raftkit_message = encode(
+                FilesChanged(paths=change.paths, is_only_rewritten=change.is_only_rewritten)
+            )
+            pytest.skip(f"not run: {change}")
+        except ContractError as error:
+            # All other runs would end in the same way.
+            self.session.shouldstop = "the implementation cannot be loaded"
+            self.raftkit_message = encode(ImplementationRefused(reason=str(error)))
+            raise
+
+        self.raftkit_message = encode(RunResult(position=self.position, result=result))
+        if result.verdict in (Verdict.NOT_RUN, Verdict.NOT_APPLICABLE):
+            pytest.skip(result.reason)
+        if result.verdict is not Verdict.PASSED:
+            raise ItemFailed(result)
+
+    def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
+        """Return raftkit's report of the failure, instead of a Python traceback."""
+        error = excinfo.value
+        if isinstance(error, ItemFailed):
+            from raftkit.report.failure.failure_layout import failure_text  # only failures need it
+
+            plan = worker_of(self.config).plan
+            text = failure_text(basic_record(settings_of(self.config), plan, self.position, error.result))
+        elif isinstance(error, ContractError):
+            text = sanitize_lines(str(error))
+        else:
+            return super().repr_failure(excinfo, style)
+        return escape_commands(pasteable(text))
+
+    def reportinfo(self) -> tuple[Path, int, str]:
+        """Return the test's file, its line counted from 0, and the run's name."""
+        return Path(self.run.suite), self.run.line - 1, self.run.name
+
 
 # --- raftkit test ---
 
@@ -229,3 +307,46 @@ def _in_start_order(items: list[SuiteItem], worker_count: int) -> list[SuiteItem
     waiting_items = [item for item in items if item.run.waits]
     positions = start_order([item.run.cost for item in first_items], worker_count)
     return [first_items[position] for position in positions] + waiting_items
+
+
+# The order in which pytest-xdist gives runs to its workers.
+#
+# Results are shown in the order of the plan, so runs start in that order: a student whose election is wrong sees it
+# within a second. A run moves to the front only if it would end long after all others, and a worker can be spared.
+
+
+def start_order(costs: Sequence[float], workers: int) -> list[int]:
+    """Return the positions of runs with these costs, in the order in which pytest-xdist should take them."""
+    positions = list(range(len(costs)))
+    if len(positions) < 2 * workers:
+        return positions  # pytest-xdist then gives out one run at a time
+
+    # More than half of the workers stay with the first results.
+    spare_workers = (workers - 1) // 2
+    long_runs = _runs_that_end_late(costs, workers)[:spare_workers]
+    other_runs = [position for position in positions if position not in long_runs]
+    ordinary_workers = workers - len(long_runs)
+
+    # pytest-xdist begins by giving each worker two adjacent runs. For a, b, c, d to start in that order on two workers,
+    # the list must be a, c, b, d.
+    first_pairs = []
+    for worker in range(ordinary_workers):
+        first_pairs += [other_runs[worker], other_runs[worker + ordinary_workers]]
+    # The run behind a long one starts late. So it is taken from the end, where no other result waits for it.
+    for long_run in long_runs:
+        first_pairs += [long_run, other_runs.pop()]
+    return first_pairs + other_runs[2 * ordinary_workers :]
+
+
+def _runs_that_end_late(costs: Sequence[float], workers: int) -> list[int]:
+    """Return the runs that would go on after the other workers have finished all later ones, the longest first."""
+    mean_cost = sum(costs) / len(costs)
+    late_runs = []
+    cost_of_later_runs = 0.0
+    # The first run of each worker starts at once anyway.
+    for position in reversed(range(workers, len(costs))):
+        is_long = costs[position] > mean_cost  # some run has to be the last, and a short one may be
+        if is_long and costs[position] * (workers - 1) > cost_of_later_runs:
+            late_runs.append(position)
+        cost_of_later_runs += costs[position]
+    return sorted(late_runs, key=lambda position: (-costs[position], position))

@@ -16,12 +16,11 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from raftkit.pytest_plugin.channel import ControllerEnd, WorkerEnd, open_worker_end
+from raftkit.pytest_plugin.messages import ControllerEnd, WorkerEnd, open_worker_end
 
 if TYPE_CHECKING:
-    from raftkit.pytest_plugin.choices import SharedChoices
-    from raftkit.sessions.test_session.plan import SessionPlan
-    from raftkit.sessions.test_session.settings import Settings
+    from raftkit.pytest_plugin.option_values import SharedChoices
+    from raftkit.sessions.test_session.plan import SessionPlan, Settings
 
 _SETTINGS = pytest.StashKey["Settings"]()
 _PLAN = pytest.StashKey["SessionPlan"]()
@@ -80,7 +79,7 @@ def plan_from_command(config: pytest.Config) -> SessionPlan | None:
 def choices_of(config: pytest.Config) -> SharedChoices:
     """Return the seeds and the folder of a plain pytest session. The controller chooses them when first asked."""
     if _CHOICES not in config.stash:
-        from raftkit.pytest_plugin.choices import make_choices
+        from raftkit.pytest_plugin.option_values import make_choices
 
         config.stash[_CHOICES] = make_choices(config)
     return config.stash[_CHOICES]
@@ -111,13 +110,12 @@ def receive_from_controller(config: pytest.Config, worker_input: dict[str, Any])
     if "channel" in values:
         config.stash[WORKER_END] = open_worker_end(*values["channel"])
     if "choices" in values:
-        from raftkit.pytest_plugin.choices import SharedChoices
+        from raftkit.pytest_plugin.option_values import SharedChoices
 
         config.stash[_CHOICES] = SharedChoices(**values["choices"])
     if "settings" in values:
         from raftkit.pytest_plugin.messages import decode
-        from raftkit.sessions.test_session.plan import SessionPlan
-        from raftkit.sessions.test_session.settings import Settings
+        from raftkit.sessions.test_session.plan import SessionPlan, Settings
 
         config.stash[_SETTINGS] = decode(values["settings"], Settings)
         if "plan" in values:

@@ -1,6 +1,7 @@
 """Turns the values of plain pytest's options into the settings of a session."""
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TypeVar
 
@@ -8,24 +9,24 @@ import pytest
 from msgspec import UNSET
 
 from raftkit.errors import RaftkitError, refuse_other_simulator
-from raftkit.model import (
-    LARGEST_CLOCK_FACTOR,
-    Clock,
-    DiskModel,
-    Limits,
-    OracleSet,
-    RunMode,
-)
-from raftkit.model.log_levels import LogLevel, parse_log_level
+from raftkit.model import LARGEST_CLOCK_FACTOR, Clock, DiskModel, Limits, OracleSet, RunMode
+from raftkit.model.log_topics import LogLevel, parse_log_level
+from raftkit.pytest_plugin.failed_seeds import FailedSeeds, all_seeds, load_failed_seeds
 from raftkit.pytest_plugin.options import given_value
 from raftkit.pytest_plugin.project import setting
 from raftkit.sessions.options import USUAL_LIMITS
-from raftkit.sessions.test_session.settings import Settings
+from raftkit.sessions.test_session.plan import Settings
 from raftkit.support.machine_faults import fault_of
-from raftkit.support.option_values import nanoseconds, parse_duration, parse_latency, parse_seeds, parse_size
-from raftkit.support.output_files import OutputFile, make_folder, parse_output_path, refusal_of
-from raftkit.support.output_kinds import JSON_REPORT
-from raftkit.support.paths import impls_dir
+from raftkit.support.option_values import (
+    draw_seed,
+    nanoseconds,
+    parse_duration,
+    parse_latency,
+    parse_seeds,
+    parse_size,
+)
+from raftkit.support.output_files import JSON_REPORT, OutputFile, make_folder, parse_output_path, refusal_of
+from raftkit.support.paths import RUNS, impls_dir, new_run_folder
 
 _Value = TypeVar("_Value")
 
@@ -38,7 +39,7 @@ def parse_settings(config: pytest.Config, session_folder: Path) -> Settings:
     """
     # Under pytest-xdist, projects without suites load this module too, and these imports are slow.
     from raftkit.contract import default_implementation, locate, title_of, with_tested_subclass
-    from raftkit.runner.setup.subject import require_utf8_paths
+    from raftkit.runner.setup.find_test import require_utf8_paths
 
     start_folder = config.invocation_params.dir
     given_implementation = (
@@ -171,3 +172,56 @@ def _parse(name: str, parse: Callable[[str], _Value], text: str) -> _Value:
         return parse(text)
     except ValueError as error:
         raise pytest.UsageError(f"{name}: {error}") from None
+
+
+# The seeds and the folder of a plain pytest session.
+#
+# They depend on chance, the clock and pytest's cache, so the controller chooses them once for all workers. It must do
+# so in every project, because workers start before anybody knows whether they will meet a suite.
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SharedChoices:
+    """The controller's choices. They have only built-in types, so that pytest-xdist can send them as they are.
+
+    Attributes:
+        seeds: The seeds with which every test is collected.
+        runs_pinned_seeds: Whether tests also get their pinned seeds: the user has chosen none.
+        failed_seeds: The earlier failures, if this session repeats them. Their items must get their old names.
+        folder: The absolute path of the session's folder.
+    """
+
+    seeds: list[int]
+    runs_pinned_seeds: bool
+    failed_seeds: FailedSeeds
+    folder: str
+
+
+def make_choices(config: pytest.Config) -> SharedChoices:
+    """Choose the seeds and the folder.
+
+    Raises:
+        pytest.UsageError: ``--seed`` or ``--seeds`` has a wrong value.
+    """
+    seeds = given_seeds(config)
+    runs_pinned_seeds = not seeds
+    failed_seeds: FailedSeeds = {}
+    if not seeds and _repeats_failures(config):
+        failed_seeds = load_failed_seeds(config)
+        # All tests get these seeds, and pytest then selects the items that have failed. If only the failed tests had
+        # them, `--ff` would split the virtual time of a session among several seeds, and miss the total limit.
+        seeds = all_seeds(failed_seeds)
+    if not seeds:
+        seeds = [draw_seed()]
+
+    folder = new_run_folder(seeds[0], config.invocation_params.dir / RUNS)
+    return SharedChoices(
+        seeds=seeds, runs_pinned_seeds=runs_pinned_seeds, failed_seeds=failed_seeds, folder=str(folder)
+    )
+
+
+def _repeats_failures(config: pytest.Config) -> bool:
+    """Whether ``--last-failed``, ``--failed-first`` or ``--stepwise`` is given."""
+    # `--sw-skip` and `--sw-reset` imply `--stepwise`, but pytest may set that only after raftkit has chosen its seeds.
+    names = ("lf", "failedfirst", "stepwise", "stepwise_skip", "stepwise_reset")
+    return any(config.getoption(name, False) for name in names)

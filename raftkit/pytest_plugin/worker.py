@@ -11,15 +11,18 @@ from typing import TYPE_CHECKING
 import pytest
 
 from raftkit.model import Result, Verdict
-from raftkit.pytest_plugin.channel import (
+from raftkit.pytest_plugin.handover import WORKER_END, settings_of
+from raftkit.pytest_plugin.messages import (
     CANCEL,
     SKIP_WAITING_RUNS,
     START_WAITING_RUNS,
     VERSION,
+    RunResult,
+    WorkerMessage,
+    decode,
+    encode,
     total_limit_signal,
 )
-from raftkit.pytest_plugin.handover import WORKER_END, settings_of
-from raftkit.pytest_plugin.messages import RunResult, WorkerMessage, decode, encode
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunCancelled, RunnerClient
 from raftkit.runner.explaining.rerun_limits import marked_uninstrumented

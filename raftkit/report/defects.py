@@ -32,7 +32,7 @@ from raftkit.model import (
     paper_rules,
 )
 from raftkit.model.failure_kinds import Trait, has_trait, is_crash, is_unsafe, rule_of
-from raftkit.report.failure.crash_rows import own_frames
+from raftkit.report.failure.rows import own_frames
 from raftkit.report.failure.short_failure import UNRELATED, has_cause
 from raftkit.report.files.places import report_json, with_json_paths
 from raftkit.report.reported_result import ReportedResult

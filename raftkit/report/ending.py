@@ -26,7 +26,10 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any, Self
 
+from raftkit.course.names import shown_part
 from raftkit.model import (
+    NO_SAVING,
+    NO_SNAPSHOTS,
     BehaviourWarning,
     DroppedViolation,
     Result,
@@ -38,7 +41,7 @@ from raftkit.report.checks.unchecked import suspicion_lines
 from raftkit.report.checks.warning_summary import warning_lines
 from raftkit.report.failure.side_failure import ReportedSideFailure
 from raftkit.support.exit_codes import Exit
-from raftkit.support.text import pluralize
+from raftkit.support.text import pluralize, sanitize_line
 
 GO_TEST_REFUSES = "go test would refuse the lab"
 
@@ -287,3 +290,38 @@ class CommandEnding:
             **({"excused_parts": self.excused_parts} if self.excused_parts else {}),
             **({"changed_files": self.changed_files} if self.changed_files else {}),
         }
+
+
+# Finds the parts of which an inference has excused every test. They do not pass, because it may be wrong.
+#
+# A follower that overwrites its log with each request looks like one that compacts, and so ends every test of 2B early.
+
+_REASONS = {
+    NO_SNAPSHOTS: "the app compacts its log. Add `compacts = True` or `compacts = False` to the adapter",
+    NO_SAVING: "the app loads no state at startup. Make it load its state first, or add `saves = False` to the adapter",
+}
+_OTHER_DESIGN = "the tests do not apply to the design of this Raft. Run more tests of that part"
+
+
+class ExcusedParts:
+    """Takes the runs of a command in any order."""
+
+    def __init__(self) -> None:
+        self._judged: set[str] = set()
+        self._inferences: set[tuple[str, str]] = set()
+
+    def add(self, part: str, verdict: Verdict, inference: str) -> None:
+        """Take one run. ``inference`` is as in ``Result``."""
+        if inference:
+            self._inferences.add((part, inference))
+        elif verdict is not Verdict.NOT_APPLICABLE:
+            self._judged.add(part)
+
+    def sentences(self) -> tuple[str, ...]:
+        """Say for each such part what was inferred, and what the user can do."""
+        return tuple(
+            f"part {sanitize_line(shown_part(part))} did not pass: raftkit counted none of its tests, because "
+            f"it inferred that {_REASONS.get(inference, _OTHER_DESIGN)}"
+            for part, inference in sorted(self._inferences)
+            if part not in self._judged
+        )

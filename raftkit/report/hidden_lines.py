@@ -1,6 +1,6 @@
 """The note with which ``-v`` and ``raftkit logs`` say that the default level of ``logging`` has hidden some lines."""
 
-from raftkit.model.log_levels import log_level_text
+from raftkit.model.log_topics import log_level_text
 from raftkit.support.text import sanitize_line
 
 

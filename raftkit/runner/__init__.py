@@ -1,6 +1,6 @@
 """Runs one test with one seed, and returns its result.
 
-A ``request.py`` names the run, with its ``purpose.py`` and its ``conditions.py``. ``child`` is the process that takes
+A ``request.py`` names the run, with its ``request.py`` and its ``request.py``. ``child`` is the process that takes
 it. There, ``deciding_run.py`` calls ``run_test.py`` until a try counts. The folders follow the way of that run:
 
 - ``setup`` finds the test, and builds the world and the cluster.

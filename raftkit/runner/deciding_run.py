@@ -22,7 +22,6 @@ from pathlib import Path
 from raftkit.contract import WATCHING_ADAPTER_FILE, has_own_service
 from raftkit.errors import ContractError
 from raftkit.model import SIMULATOR_VERSION, Result
-from raftkit.runner.conditions import PauseChoice
 from raftkit.runner.explaining.explained import explained
 from raftkit.runner.instruments.choose import choose_instruments
 from raftkit.runner.instruments.instrument import Instrument
@@ -30,8 +29,14 @@ from raftkit.runner.instruments.missed_saves import MissedSaves
 from raftkit.runner.instruments.server_output import OnLog, ServerOutput
 from raftkit.runner.judging.first_blame import with_first_blame
 from raftkit.runner.judging.missed_saves import SaveExcused
-from raftkit.runner.purpose import Continuation, ForDebugger, ForDebugging, ForRecording
-from raftkit.runner.request import RunRequest
+from raftkit.runner.request import (
+    Continuation,
+    ForDebugger,
+    ForDebugging,
+    ForRecording,
+    PauseChoice,
+    RunRequest,
+)
 from raftkit.runner.run_test import EndedRun, run_test
 from raftkit.runner.setup.find_test import find_test
 from raftkit.runner.setup.slow_runs import ExcusedBySlowness, seed_of_places

@@ -6,7 +6,7 @@ from msgspec import UNSET
 
 from raftkit.model import SECOND, Clock, Limits, OracleSet, RunMode
 from raftkit.model.harshness import Harshness
-from raftkit.model.log_levels import log_level_text
+from raftkit.model.log_topics import log_level_text
 from raftkit.support.option_values import duration_text, latency_text, size_text, whole_number
 
 WHICH_ORACLES = (

@@ -5,16 +5,21 @@ source: everything follows from a seed.
 """
 
 from raftkit.simulator._audit_hook import guard, install_guard, is_importing, refuse, unguard
-from raftkit.simulator._chance import changeable_chance, random_stream
 from raftkit.simulator._clock_drift import TRUE_RATE, DriftingClock
 from raftkit.simulator._kernel import NEVER, SLEEP, TIMED_OUT, Kernel, Task, TaskKilled, leaked_task_count
 from raftkit.simulator._module_space import ModuleSpace
 from raftkit.simulator._network_packages import NETWORK_PACKAGES, is_in_network_package
 from raftkit.simulator._pauses import HELD_UP, PausedTurn, Pauses, Wait
 from raftkit.simulator._preemption import INTERRUPTED
-from raftkit.simulator._random_streams import FIRST_DRAW_NS, BoundedRandom, ChosenDraws, DrawPlaces
-from raftkit.simulator._stub_modules import STUB_MODULES
-from raftkit.simulator._sys_modules import current_space
+from raftkit.simulator._random_streams import (
+    FIRST_DRAW_NS,
+    BoundedRandom,
+    ChosenDraws,
+    DrawPlaces,
+    changeable_chance,
+    random_stream,
+)
+from raftkit.simulator._sys_modules import STUB_MODULES, current_space
 from raftkit.simulator.instrument import compile_source, forget_code, instrumented
 from raftkit.simulator.instrument._scopes import is_text
 from raftkit.simulator.logs import OUTPUT_OF_NETWORK_PACKAGES, LogRecord, lead_pathlib_to_logs

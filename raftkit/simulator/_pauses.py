@@ -11,7 +11,7 @@ That some threads are late and others are not is what counts: if each were late,
 from collections.abc import Callable
 from math import log
 
-from raftkit.simulator._chance import on_chance_change, random_stream
+from raftkit.simulator._random_streams import on_chance_change, random_stream
 
 MS = 1_000_000
 LATE_STARTS = 0.3

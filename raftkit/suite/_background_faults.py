@@ -6,11 +6,9 @@ from random import Random
 import msgspec
 
 from raftkit.cluster.faults import Fault
-from raftkit.suite._context import Context
 from raftkit.suite._field_types import ExpressionSpec, Reader, WordSpec
-from raftkit.suite._mistakes import read_each
-from raftkit.suite._step import STEPS, read_step
-from raftkit.suite._yaml_nodes import Mapping, Scalar, YamlNode, items_of
+from raftkit.suite._step import STEPS, Context, read_step
+from raftkit.suite._yaml_nodes import Mapping, Scalar, YamlNode, items_of, read_each
 from raftkit.suite.expressions import DURATION, Expression, Scope, ServerNumber, ValueKind
 from raftkit.suite.steps import FaultStep
 

@@ -11,7 +11,7 @@ This happens to the YAML nodes, so the rest of raftkit sees ordinary tests.
 import re
 from random import Random
 
-from raftkit.suite._injected_pauses import with_switch_in_tests
+from raftkit.suite._suite_fields import with_switch_in_tests
 from raftkit.suite._yaml_nodes import Mapping, Scalar, Sequence, YamlNode, describe, suggest
 
 MAX_VALUES = 32

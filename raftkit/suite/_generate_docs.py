@@ -6,20 +6,20 @@ from raftkit.oracles import FACTS, ORACLES, describe_oracle, explain_fact
 from raftkit.suite._field_types import (
     AssignmentsSpec,
     ExpressionSpec,
+    GroupSpec,
     SavedSpec,
     SharedSpec,
     Spec,
     StepsSpec,
     TextSpec,
     WordSpec,
+    specs,
 )
-from raftkit.suite._fields import GroupSpec, specs
 from raftkit.suite._schema import schema
 from raftkit.suite._step import STEPS, Step, sentence
 from raftkit.suite.expressions import FUNCTIONS, NAMES
 from raftkit.suite.expressions import _value_types as types
-from raftkit.suite.steps._excusable_step import UNLESS
-from raftkit.suite.steps._fault_step import FaultStep
+from raftkit.suite.steps._shared import UNLESS, FaultStep
 from raftkit.suite.steps.message_faults import AimedStep
 
 BEGIN = "<!-- reference: made by `python -m raftkit.suite`; do not edit below -->\n"

@@ -16,11 +16,8 @@ from raftkit.oracles import FACTS, ORACLES
 from raftkit.stored.suites import upgrade_test
 from raftkit.suite import steps as _steps  # registers every step
 from raftkit.suite._background_faults import read_plagues
-from raftkit.suite._booleans import booleans_in, is_true
 from raftkit.suite._draw import draw_tests
-from raftkit.suite._editions import read_years, with_changes
 from raftkit.suite._field_types import ExpressionSpec, identifier, text, word, words
-from raftkit.suite._mistakes import Mistakes
 from raftkit.suite._model import (
     HandlerPace,
     Judgement,
@@ -31,17 +28,24 @@ from raftkit.suite._model import (
     Test,
     every_step,
 )
-from raftkit.suite._other_sizes import read_other_sizes, with_other_sizes
-from raftkit.suite._pinned_seeds import read_seeds
-from raftkit.suite._service_tests import check_service_test, read_clerks, read_max_raft_state
 from raftkit.suite._step import Shared, Step, check_steps, read_step
-from raftkit.suite._timeout_order import read_timeouts
+from raftkit.suite._suite_fields import read_other_sizes, read_years, with_changes, with_other_sizes
+from raftkit.suite._test_fields import (
+    check_service_test,
+    read_clerks,
+    read_max_raft_state,
+    read_seeds,
+    read_timeouts,
+)
 from raftkit.suite._yaml_nodes import (
     Mapping,
+    Mistakes,
     Scalar,
     Sequence,
     YamlNode,
+    booleans_in,
     describe,
+    is_true,
     items_of,
     number_text,
     parse_document,

@@ -9,10 +9,10 @@ from raftkit.cluster.raft_group import SNAPSHOT_EVERY
 from raftkit.model import DISK, DiskModel, RunMode
 from raftkit.model.metrics import METRICS
 from raftkit.suite._background_faults import BackgroundFault
-from raftkit.suite._fields import expressions_of
+from raftkit.suite._field_types import expressions_of
 from raftkit.suite._step import Step, StepTrait, steps_with
 from raftkit.suite.expressions import COMMAND, Name
-from raftkit.suite.steps._fault_step import FaultStep
+from raftkit.suite.steps._shared import FaultStep
 from raftkit.suite.steps.servers import Restart
 
 NetworkKind: TypeAlias = Literal["reliable", "unreliable", "steady"]

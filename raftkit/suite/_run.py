@@ -9,8 +9,8 @@ from raftkit.cluster.faults import FaultInjector
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.contract import Edition
 from raftkit.model import BehaviourWarning
-from raftkit.suite._context import Context, StepMark, SuiteRun
 from raftkit.suite._model import Test
+from raftkit.suite._step import Context, StepMark, SuiteRun
 from raftkit.suite.steps import clients, tasks
 
 

@@ -12,13 +12,11 @@ from raftkit.model.metrics import METRICS
 from raftkit.oracles import FACTS, ORACLES, describe_oracle, explain_fact
 from raftkit.suite._background_faults import AT, PAUSE
 from raftkit.suite._draw import MAX_VALUES
-from raftkit.suite._field_types import MAX_TEXT, Schema
-from raftkit.suite._fields import object_schema, specs
+from raftkit.suite._field_types import MAX_TEXT, Schema, object_schema, specs
 from raftkit.suite._loader import MAX_COST, MAX_SERVERS, MAX_SNAPSHOT_BYTES
 from raftkit.suite._model import HandlerPace, Judgement, NetworkKind, ServiceKind, Share
-from raftkit.suite._pinned_seeds import MAX_PINNED_SEEDS
-from raftkit.suite._service_tests import MAX_CLERKS
 from raftkit.suite._step import STEPS, Step, sentence
+from raftkit.suite._test_fields import MAX_CLERKS, MAX_PINNED_SEEDS
 from raftkit.suite.steps import FaultStep
 from raftkit.support.option_values import SEED_BOUND
 

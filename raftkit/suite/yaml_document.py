@@ -3,11 +3,11 @@
 Every node knows its line and column, so that a refusal can point at it.
 """
 
-from raftkit.suite._booleans import BOOLEANS, is_true
 from raftkit.suite._draw import draw_tests
 from raftkit.suite._field_types import text, word
 from raftkit.suite._loader import read_schedule
 from raftkit.suite._yaml_nodes import (
+    BOOLEANS,
     DocumentKind,
     Mapping,
     Scalar,
@@ -15,6 +15,7 @@ from raftkit.suite._yaml_nodes import (
     SourceLocation,
     YamlNode,
     describe,
+    is_true,
     parse_document,
     read_bytes,
     split_mapping,

@@ -1,4 +1,4 @@
-"""Rewrites the commands in a message, so that they run when the user pastes them into their shell.
+"""Says how to run raftkit, and how to add a package, in the environment in which it is installed.
 
 Messages spell commands in the usual way, as ``raftkit why`` or ``pip install numpy``, and results store them so: a
 stored result may be read on another machine. But ``raftkit`` may not be on PATH, and after ``uv tool install`` or
@@ -19,6 +19,7 @@ import shutil
 import site
 import sys
 import sysconfig
+from collections.abc import Iterable
 from pathlib import Path
 
 SUBCOMMAND = (
@@ -71,3 +72,31 @@ def _shell_path(path: str) -> str:
     except (ValueError, OSError):
         return shlex.quote(path)
     return shlex.quote(str(relative) if len(relative.parts) > 1 else path)
+
+
+# Says how to add a package to the environment in which raftkit runs. An implementation can import only from there.
+
+_DISTRIBUTIONS = {
+    "dotenv": "python-dotenv",
+    "google": "protobuf",
+    "grpc": "grpcio",
+    "grpc_health": "grpcio-health-checking",
+    "grpc_reflection": "grpcio-reflection",
+    "grpc_tools": "grpcio-tools",
+    "jwt": "pyjwt",
+}
+"""By the name that is imported, the name to install, where a Raft's usual packages have two."""
+USUAL_PACKAGES = {*_DISTRIBUTIONS, "aiohttp", "fastapi", "flask", "httpx", "requests", "starlette", "uvicorn"}
+
+
+def install_command(modules: Iterable[str], *, options: str = "") -> str:
+    """Return the command that installs the packages with these modules beside raftkit."""
+    names = shlex.join(_DISTRIBUTIONS.get(module, module) for module in modules)
+    python = shlex.quote(sys.executable)
+    if Path(sys.prefix, "pipx_metadata.json").exists():
+        start = "pipx runpip raftkit-lab install"
+    elif importlib.util.find_spec("pip") is None:  # as after `uv tool install`
+        start = f"uv pip install --python {python}"
+    else:
+        start = f"{python} -m pip install"
+    return " ".join(filter(None, (start, options, names)))

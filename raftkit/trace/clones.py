@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple, Protocol
 
-from raftkit.model.promise import Promise, PromiseKind
+from raftkit.model.evidence import Promise, PromiseKind
 from raftkit.trace import RpcSent
 from raftkit.trace.calls import other_flags
 from raftkit.trace.messages import field, key_of, normalize_name, number

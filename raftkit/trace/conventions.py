@@ -8,7 +8,7 @@ to break a rule. So a check accuses only if the run is wrong under every reading
 3. If the run has not confirmed one of these, for the servers, the term and the index of the objection, the objection
    is dropped, and its check counts as skipped. So an unusual convention costs a check only where it matters.
 
-``oracles/shared/objections.py`` has the table for the oracles, and ``invariants/objections.py`` the one for the
+``oracles/shared/objections.py`` has the table for the oracles, and ``invariants/rule.py`` the one for the
 state invariants. The conventions of a server's own fields are in ``invariants/recording/field_validation.py``.
 """
 

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from raftkit.contract import app_files, imported_names
 from raftkit.course.go.text import read_text
-from raftkit.support.installing import USUAL_PACKAGES, install_command
+from raftkit.support.installation import USUAL_PACKAGES, install_command
 
 NOT_FOUND = "the app imports {}, which is not found"
 _NOT_FOUND = re.compile(NOT_FOUND.format(r"([\w-]+(?:\.[\w-]+)*)"))

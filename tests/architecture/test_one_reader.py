@@ -10,7 +10,7 @@ import raftkit
 ROOT = Path(raftkit.__file__).parent
 EXCEPTIONS = {
     "worlds/app/sockets/_message.py": "it asks only whether a message has such a field",
-    "worlds/app/sockets/_pairing.py": "it finds a reply's request, before there is a trace",
+    "worlds/app/sockets/_calls.py": "it finds a reply's request, before there is a trace",
     "oracles/shared/unreadable_messages.py": "it asks only whether a reply has such a field",
     "oracles/must_happen/_sound_designs.py": "a refused PreVote only excuses a Raft, and may have any method's name",
 }
@@ -39,7 +39,7 @@ def test_no_other_module_reads_what_a_python_file_imports() -> None:
     assert (
         readers
         == {
-            "commands/grade/submissions/code_structure.py",  # it skips these statements
+            "commands/grade/submissions/similar_structures.py",  # it skips these statements
             "worlds/python/recorder/_sites.py",  # and so does this
             "simulator/instrument/_accesses.py",  # it needs the variables that they bind in the tree that it rewrites
             "simulator/instrument/_log_code.py",  # and so does this

@@ -7,8 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.explain.instrumented.field_changes import FieldChanges, FieldHistory
-from raftkit.explain.instrumented.states import write_states
+from raftkit.explain.instrumented.field_changes import FieldChanges, FieldHistory, write_states
 
 pytestmark = pytest.mark.slow
 

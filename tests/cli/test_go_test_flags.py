@@ -2,8 +2,7 @@
 
 import pytest
 
-from raftkit.cli.commands import run
-from raftkit.cli.go_test_flags import refuse_go_test_flags
+from raftkit.cli.commands import refuse_go_test_flags, run
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ import pytest
 
 from raftkit.cli.commands import run
 from raftkit.contract.languages import GO, PROGRAM, PYTHON
-from raftkit.model.log_levels import log_level_text, parse_log_level
+from raftkit.model.log_topics import log_level_text, parse_log_level
 from raftkit.runner.setup.unsupported_tests import why_level_only_hides
 from raftkit.support.exit_codes import Exit
 

@@ -11,11 +11,11 @@ from typer.main import get_command
 from raftkit.cli import app
 from raftkit.cli.commands import run
 from raftkit.commands.explore.session import ExploreOptions
-from raftkit.commands.gotest.next_step import next_step as after_gotest
+from raftkit.commands.gotest.report import next_step as after_gotest
 from raftkit.commands.stress.command import tested_chaos as chaos_test
 from raftkit.commands.stress.next_step import next_step as after_stress
-from raftkit.commands.test.next_step import next_step as after_test
 from raftkit.commands.test.options import Options
+from raftkit.commands.test.session import next_step as after_test
 from raftkit.model import SECOND, USUAL_MODE, Clock, Limits, RunMode
 from raftkit.model.harshness import Harshness
 from raftkit.report.screen.folding import fit

@@ -18,7 +18,7 @@ from raftkit.course.names import SERVICE_NAMINGS, choose_service_naming
 from raftkit.model import SECOND, USUAL_MODE, Clock, Limits
 from raftkit.report.reported_result import repeat_command
 from raftkit.sessions.batch import session as batch_session
-from raftkit.sessions.batch.record.run_folder import repeat_gotest
+from raftkit.sessions.batch.record.result_writer import repeat_gotest
 from raftkit.sessions.project_settings import KEYS, SettingsError, read_settings
 from raftkit.support.exit_codes import Exit
 from raftkit.support.manual import CODE_BLOCK, pages

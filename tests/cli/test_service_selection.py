@@ -8,9 +8,9 @@ import pytest
 
 from raftkit.cli.commands import run
 from raftkit.commands.test import session
-from raftkit.commands.test.next_step import next_step
 from raftkit.commands.test.options import Options
 from raftkit.commands.test.selection import select_tests
+from raftkit.commands.test.session import next_step
 from raftkit.contract import service_title
 from raftkit.course.names import (
     OWN_NAMING,

@@ -7,7 +7,7 @@ import pytest
 from raftkit_command import run_raftkit
 
 from raftkit.cli.commands import run
-from raftkit.sessions.batch.record.folder_lock import lock_folder
+from raftkit.sessions.batch.record.batch_folder import lock_folder
 
 STRESS = ["stress", "TestInitialElection2A", "--impl", "reference", "-j", "1", "-n", "1", "-o", "out"]
 EXPLORE = ["explore", "2A", "--impl", "reference", "--servers", "2", "--faults", "0", "-j", "1"]

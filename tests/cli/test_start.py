@@ -131,7 +131,7 @@ def test_a_command_that_only_reads_imports_nothing_that_runs_tests(tmp_path, arg
 def test_a_gotest_that_passes_imports_no_suites_and_no_oracles(tmp_path):
     lab = str(impls_dir() / "go" / "2022")
     found = imports("gotest", "TestInitialElection2A", "--impl", lab, "--seed", "1", cwd=tmp_path)
-    assert "raftkit.runner.gotest.launch" in found
+    assert "raftkit.runner.gotest.process" in found
     assert RUNS_SUITES.intersection(found) == set()
 
 

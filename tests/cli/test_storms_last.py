@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from raftkit.commands.default_scenarios import DEFAULT_SCENARIOS
-from raftkit.commands.test.next_step import next_step
 from raftkit.commands.test.options import Options
+from raftkit.commands.test.session import next_step
 from raftkit.model import USUAL_MODE, Limits
 
 pytestmark = pytest.mark.slow

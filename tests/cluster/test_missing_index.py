@@ -3,7 +3,7 @@
 import pytest
 from fake_world import FakeWorld, encode
 
-from raftkit.cluster.raft_group._missing_index import MissingIndex
+from raftkit.cluster.raft_group._applied_logs import MissingIndex
 from raftkit.errors import RunFailed
 from raftkit.model import MS
 from raftkit.model.evidence import LateIndex

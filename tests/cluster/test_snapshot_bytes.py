@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from raftkit.cluster.raft_group import _gob
+from raftkit.cluster.raft_group import _snapshot_bytes
 from raftkit.cluster.raft_group._applied_logs import AppliedLogs
 from raftkit.cluster.raft_group._snapshot_bytes import SnapshotBytes, SnapshotSizes
 from raftkit.course.testers import SnapshotForm
@@ -69,22 +69,28 @@ def test_damaged_padding_is_noticed(form, damage: str) -> None:
 
 @given(COMMANDS)
 def test_gob_gives_back_all_commands(some):
-    assert _gob.decode_log(_gob.encode_log(len(some), some) + b"rest") == (len(some), some, b"rest")
+    assert _snapshot_bytes.decode_log(_snapshot_bytes.encode_log(len(some), some) + b"rest") == (
+        len(some),
+        some,
+        b"rest",
+    )
 
 
 @given(COMMANDS, st.data())
 def test_damaged_gob_raises_nothing(some, data):
-    whole = _gob.encode_log(len(some), some)
+    whole = _snapshot_bytes.encode_log(len(some), some)
     position = data.draw(st.integers(0, len(whole) - 1))
-    assert _gob.decode_log(whole[:position]) is None
-    found = _gob.decode_log(whole[:position] + data.draw(st.binary(max_size=9)) + whole[position + 1 :])
+    assert _snapshot_bytes.decode_log(whole[:position]) is None
+    found = _snapshot_bytes.decode_log(
+        whole[:position] + data.draw(st.binary(max_size=9)) + whole[position + 1 :]
+    )
     assert found is None or type(found[0]) is int
 
 
 def test_gob_has_the_bytes_of_gos_documentation():
     """It gives the message 03 04 00 06 for the int 3, and FE 01 01 for -129."""
-    assert _gob.encode_command(3) == bytes.fromhex("03040006")
-    assert _gob.encode_command(-129) == bytes.fromhex("050400fe0101")
+    assert _snapshot_bytes.encode_command(3) == bytes.fromhex("03040006")
+    assert _snapshot_bytes.encode_command(-129) == bytes.fromhex("050400fe0101")
 
 
 def test_equal_snapshots_of_2021_are_told_apart_by_their_index():

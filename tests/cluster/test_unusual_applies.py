@@ -5,7 +5,7 @@ from contextlib import nullcontext
 import pytest
 from fake_world import encode
 
-from raftkit.cluster.raft_group import RaftGroup, ServiceOptions, _gob
+from raftkit.cluster.raft_group import RaftGroup, ServiceOptions, _snapshot_bytes
 from raftkit.cluster.raft_group._observed import ObservedGroup
 from raftkit.course.testers import TESTER_2018, TESTER_2021, TESTER_2022, TESTER_2025
 from raftkit.errors import RunFailed
@@ -107,7 +107,7 @@ def command(index, value="a", incarnation=1):
 
 
 def snapshot(index, claimed=None, more=b""):
-    data = _gob.encode_log(index, [None, *"a" * index]) + more
+    data = _snapshot_bytes.encode_log(index, [None, *"a" * index]) + more
     return ApplyMessage(0, 1, claimed or index, snapshot=data)
 
 

@@ -6,7 +6,7 @@ import pytest
 from raftkit_command import run_raftkit
 
 from raftkit.contract import find_class, locate, with_tested_subclass
-from raftkit.contract._class_outline import MOST_CLASSES
+from raftkit.contract._tested_subclass import MOST_CLASSES
 from raftkit.support.paths import impls_dir
 from raftkit.worlds.python._load_check import _Trial
 

@@ -5,7 +5,7 @@ from random import Random
 import pytest
 from go_reading import parsed
 
-from raftkit.course.go.functions import find_function
+from raftkit.course.go.persister import find_function
 
 
 @pytest.mark.slow

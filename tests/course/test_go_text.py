@@ -7,10 +7,10 @@ import pytest
 from go_reading import parsed, reader
 
 from raftkit.contract import go_labs
-from raftkit.course.go import constraints, text
+from raftkit.course.go import text
 from raftkit.course.go.course_files import is_course_file, with_imported
 from raftkit.course.go.persister import set_persister_aside
-from raftkit.course.go.reader import WITHOUT_GO
+from raftkit.course.go.text import WITHOUT_GO
 
 
 @pytest.mark.parametrize(
@@ -136,4 +136,4 @@ def test_a_files_name_may_keep_it_out_of_the_build(name: str, is_built: bool, tm
 def test_any_constraint_has_an_answer() -> None:
     for seed in range(300):
         line = "".join(Random(seed).choices(["(", ")", "!", "&&", "||", " ", "gc", "old"], k=20))
-        assert constraints.is_built("a.go", f"//go:build {line}") in (True, False), seed
+        assert text.is_built("a.go", f"//go:build {line}") in (True, False), seed

@@ -18,7 +18,7 @@ from raftkit.runner.gotest.build import _options, daemons_of
 from raftkit.runner.gotest.labs import find_package, labs_beside, names_a_lab
 from raftkit.support.paths import impls_dir
 from raftkit.worlds.go import put_taps
-from raftkit.worlds.go._inputs import BuildInputs
+from raftkit.worlds.go._cache import BuildInputs
 
 pytestmark = pytest.mark.slow
 

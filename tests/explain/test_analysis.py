@@ -11,7 +11,7 @@ from raftkit.explain.cause import Cause, Grounds, Hint
 from raftkit.model import Code, CodeBasis, Failure, Result, Verdict
 from raftkit.report.failure.short_failure import cause_of, headline, short_report
 from raftkit.report.reported_result import ReportedResult
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 BROKEN_RULE = Failure(
     kind="StateMachineSafetyViolated",

@@ -11,7 +11,7 @@ from raftkit.explain.service._operations import operations_of
 from raftkit.model import Basis, Blame, Failure, Layer
 from raftkit.model.evidence import Evidence
 from raftkit.trace import OperationCalled, OperationReturned
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 
 class Calls(Story):

@@ -2,14 +2,14 @@
 
 import pytest
 
-from raftkit.explain._log_texts import entry_text
 from raftkit.explain.failure import from_trace
+from raftkit.explain.value_text import entry_text
 from raftkit.model import MS, SECOND, Failure
 from raftkit.model.failure_kinds import KINDS
 from raftkit.model.paper_rules import CODE
 from raftkit.trace import RpcAnswered, RpcSent, TestBegan
+from raftkit.trace.history import RunHistory
 from raftkit.trace.messages import entry_range
-from raftkit.trace.run_history import RunHistory
 
 BEGAN = TestBegan(0, 1, "T", "2A", 1, 3, "reliable", "plain")
 

@@ -13,8 +13,8 @@ from raftkit.model import Basis, Blame, Failure, Layer
 from raftkit.model.evidence import Evidence
 from raftkit.report.failure.short_failure import cause_of
 from raftkit.trace import OperationCalled, OperationReturned, ServerCreated
-from raftkit.trace.run_history import RunHistory
-from raftkit.worlds.python.recorder._service_data import _quoted_tail
+from raftkit.trace.history import RunHistory
+from raftkit.worlds.python.recorder._service import _quoted_tail
 
 BLAME = Blame(Layer.SERVICE, Basis.RULE, "")
 PATH = 'values["k"]'

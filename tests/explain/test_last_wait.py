@@ -3,9 +3,9 @@
 import pytest
 
 from raftkit import trace
-from raftkit.explain.last_wait import LastWait
+from raftkit.explain.standstill import LastWait
 from raftkit.model import MS
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 
 @pytest.mark.parametrize(

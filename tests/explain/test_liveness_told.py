@@ -7,7 +7,7 @@ from stories import replicated
 from telling import BROKEN, MUTANTS, ROOT, in_order, told
 
 from raftkit.explain.moments._servers import who_lacks_what
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 SUITE = BROKEN / "2L.yaml"
 PARTITIONS = ROOT / "suites" / "chaos" / "partitions.yaml"

@@ -4,10 +4,16 @@ import pytest
 from stories import Story
 
 from raftkit.explain.files.causes import lost
-from raftkit.model.file_changes import CrashedFolder, FolderMoment, MadeChange
-from raftkit.model.files import FileChange, FolderImage, FolderOperation
+from raftkit.model.files import (
+    CrashedFolder,
+    FileChange,
+    FolderImage,
+    FolderMoment,
+    FolderOperation,
+    MadeChange,
+)
 from raftkit.trace import Persisted
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 
 def append(story: Story, node: int, path: str) -> MadeChange:

@@ -4,7 +4,7 @@ import pytest
 
 from raftkit.course.python_tree import outline_of_text
 from raftkit.course.syntax_tree import DEEPEST_TREE, Form
-from raftkit.invariants.recording.outline import Outline
+from raftkit.invariants.recording.program import Outline
 
 SOURCE = """
 class Raft:

@@ -5,7 +5,7 @@ from stories import Story
 
 from raftkit.trace import RpcSent
 from raftkit.trace.calls import PaperCall
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 
 def read(method, **args):

@@ -7,7 +7,7 @@ from raftkit.explain.from_trace.repairs import line_when_flooding
 from raftkit.model import SECOND
 from raftkit.model.evidence import EndedThreads, Evidence, IdleServers
 from raftkit.trace import RpcAnswered, RpcReplied, ServerCreated
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 # -- Elections
 

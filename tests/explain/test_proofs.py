@@ -12,8 +12,8 @@ from raftkit.model.failure_kinds import KINDS
 from raftkit.report.defects import defect_key
 from raftkit.report.reported_result import ReportedResult
 from raftkit.trace import Persisted, RpcSent, Started
+from raftkit.trace.history import RunHistory
 from raftkit.trace.known_log import log_before
-from raftkit.trace.run_history import RunHistory
 
 
 def test_an_event_that_is_not_in_the_trace_proves_nothing() -> None:

@@ -6,13 +6,13 @@ from random import Random
 
 import pytest
 
-from raftkit.course.go.reader import WITHOUT_GO
+from raftkit.course.go.text import WITHOUT_GO
 from raftkit.course.python_tree import outline_of_text
 from raftkit.course.syntax_tree import Form, SyntaxNode
 from raftkit.errors import ContractError
 from raftkit.explain.waits import Blocking, FileLine, Source, Thread, WaitGraph, with_chains
 from raftkit.model import Explanation, Failure, ThreadPlace, WaitLink
-from raftkit.report.failure.wait_rows import wait_lines
+from raftkit.report.failure.rows import wait_lines
 from raftkit.worlds.go import find_toolchain, go_reader
 
 GO_TEXT = """package raft; func (rf *Raft) Start() {

@@ -1,9 +1,9 @@
 """One event can get a warning from one oracle, and fail the test by another."""
 
 from raftkit import trace as events
-from raftkit.explain._subject import _noticed_at
+from raftkit.explain.story import _noticed_at
 from raftkit.model import Failure
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 
 def test_a_failure_is_noticed_at_its_event_and_not_at_the_warning():

@@ -5,8 +5,7 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from raftkit.cluster.folders._power_loss import losses
-from raftkit.cluster.folders._saved import KEPT_CHANGES, SavedFolder
+from raftkit.cluster.folders._saved import KEPT_CHANGES, SavedFolder, losses
 from raftkit.errors import RunFailed
 from raftkit.model import DiskModel
 from raftkit.model.files import MOST_BYTES, ROOT, FileChange, FolderImage

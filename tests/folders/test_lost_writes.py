@@ -7,13 +7,12 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftkit.explain.files.losses import Loss, classify
+from raftkit.explain.files.causes import Loss, classify
 from raftkit.explain.files.search import _Search
 from raftkit.model import DiskModel, Result, RunMode, Verdict
-from raftkit.model.file_changes import MadeChange
-from raftkit.model.files import FileChange, FolderOperation
+from raftkit.model.files import FileChange, FolderOperation, MadeChange
 from raftkit.report.ending import CommandEnding
-from raftkit.sessions.batch.plan import offered_parts
+from raftkit.sessions.batch.plan import batch_tests
 from raftkit.sessions.options import mode_options
 from raftkit.suite import find_tests
 from raftkit.support.paths import impls_dir, suites_dir
@@ -187,10 +186,10 @@ def test_the_suite_chooses_the_disk_unless_the_option_does(name: str, default: D
 
 
 def test_only_a_raft_with_files_gets_the_suite_by_default() -> None:
-    assert {test.part for test in offered_parts.tests_of_files(str(impls_dir() / "skeleton_adapter"))} == {
+    assert {test.part for test in batch_tests.tests_of_files(str(impls_dir() / "skeleton_adapter"))} == {
         "disk"
     }
-    assert offered_parts.tests_of_files(str(impls_dir() / "reference")) == []
+    assert batch_tests.tests_of_files(str(impls_dir() / "reference")) == []
 
 
 @pytest.mark.slow

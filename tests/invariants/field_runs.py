@@ -11,14 +11,13 @@ from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.records import Recording
 from raftkit.model import Limits, Result, RunMode
 from raftkit.runner import RunRequest
-from raftkit.runner.purpose import ForCheck, ForExplanation
-from raftkit.runner.side_runs.collector import RecordCollector
-from raftkit.runner.side_runs.instrumented_run import record
+from raftkit.runner.request import ForCheck, ForExplanation
+from raftkit.runner.side_runs.collector import RecordCollector, record
 from raftkit.runner.side_runs.saved_disks import SavedDisks
 from raftkit.suite import find_tests
 from raftkit.support.paths import impls_dir, suites_dir
 from raftkit.trace import Event
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 
 @cache

@@ -4,7 +4,7 @@ import pytest
 from field_runs import default_tests, raft_of, run_with_fields
 
 from raftkit.invariants.recording.records import Changed, Recording, Turn
-from raftkit.invariants.recording.slots import first_server_id
+from raftkit.invariants.recording.replay import first_server_id
 from raftkit.model import Limits, OracleSet, Verdict, skipped_checks_of
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain

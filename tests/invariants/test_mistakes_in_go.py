@@ -9,7 +9,7 @@ from packages import needs_go
 
 from raftkit.explain.failure import explain
 from raftkit.explain.violations import failure_of_step
-from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.recording.log import Field
 from raftkit.model import Verdict
 from raftkit.support.paths import impls_dir
 

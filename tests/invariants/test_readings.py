@@ -6,8 +6,8 @@ from msgspec import structs
 
 from raftkit.invariants.check import CHECKED_RULES
 from raftkit.invariants.recording.field_validation import find_doubts
+from raftkit.invariants.recording.log import Field
 from raftkit.invariants.recording.records import Emitted
-from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rules.applying import wrong_applies
 from raftkit.model import OracleSet, Verdict
 from raftkit.support.paths import impls_dir

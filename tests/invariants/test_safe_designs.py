@@ -3,8 +3,8 @@
 import pytest
 from field_runs import raft_of, run_with_fields
 
-from raftkit.invariants.recording.variables import Field, State
-from raftkit.invariants.rules import logs, saved_snapshots, saving, snapshots
+from raftkit.invariants.recording.log import Field, State
+from raftkit.invariants.rules import logs, saving, snapshots
 from raftkit.invariants.violation import Flaw
 from raftkit.model import OracleSet, Verdict
 from raftkit.support.paths import impls_dir
@@ -205,7 +205,7 @@ def test_a_torn_save_whose_copy_has_all_entries_stays_a_suspicion(tmp_path):
                 self._save()"""
     }
     run = run_with_fields(raft_of(edits, tmp_path), "TestEntriesBehindSnapshotChaos", oracles=OracleSet.LAB)
-    assert any(saved_snapshots.torn_saves(run.history()))
+    assert any(snapshots.torn_saves(run.history()))
     assert run.mistakes() == []
 
 

@@ -12,7 +12,7 @@ from packages import needs_go, results
 
 from raftkit.invariants.check import check_fields
 from raftkit.invariants.recording.history import History
-from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.recording.log import Field
 from raftkit.invariants.rules import logs, snapshots
 from raftkit.invariants.witnesses.by_harm import harm_done
 from raftkit.model import Failure, OracleSet, Verdict
@@ -22,7 +22,7 @@ from raftkit.runner.judging import oracle_runner
 from raftkit.runner.side_runs import saved_disks
 from raftkit.support.paths import impls_dir
 from raftkit.trace import Persisted, SnapshotTaken
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 from raftkit.worlds.python._requests import _with_numbers
 
 SOUND = impls_dir() / "sound"

@@ -21,12 +21,12 @@ from raftkit.runner.gotest.build import _options
 from raftkit.runner.gotest.labs import find_package
 from raftkit.worlds.go import Replacements, Survey, find_toolchain, put_taps, recording_module
 from raftkit.worlds.go._build import survey_of
+from raftkit.worlds.go._cache import BuildInputs
 from raftkit.worlds.go._flags import compile_flags
 from raftkit.worlds.go._go_command import _environment
 from raftkit.worlds.go._helpers import empty_module, put_helper
-from raftkit.worlds.go._inputs import BuildInputs
+from raftkit.worlds.go._instrumenting import put_probes
 from raftkit.worlds.go._overlay import write_overlay
-from raftkit.worlds.go._probes import put_probes
 from raftkit.worlds.go._service import put_service
 from raftkit.worlds.go.loop_turns import put_loop_turns
 

@@ -136,5 +136,5 @@ def test_the_record_is_ignored_by_git_and_removed_by_make_clean():
 
 
 def test_the_modules_that_write_go_are_recognized():
-    for name in ("worlds/go/_patched_stdlib.py", "worlds/go/_tapping.py", "runner/gotest/timing.py"):
+    for name in ("worlds/go/_patched_stdlib.py", "worlds/go/_instrumenting.py", "runner/gotest/timing.py"):
         assert WRITES_GO in (ROOT / "raftkit" / name).read_bytes()

@@ -4,7 +4,7 @@ import pytest
 from history import History, judge
 
 from raftkit.errors import RunFailed
-from raftkit.model.promise import PromiseKind
+from raftkit.model.evidence import PromiseKind
 from raftkit.oracles import PersistBeforeReply
 
 UNSAVED = {

@@ -7,7 +7,7 @@ from history import History, judge, show
 
 from raftkit.errors import RunFailed
 from raftkit.oracles.leader_completeness import LeaderCompleteness
-from raftkit.oracles.must_happen._fetching import FetchingFollowers
+from raftkit.oracles.must_happen._sound_designs import FetchingFollowers
 
 
 @pytest.mark.parametrize(

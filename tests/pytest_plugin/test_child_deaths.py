@@ -12,8 +12,7 @@ from raftkit.errors import ContractError
 from raftkit.model import Limits, Result, Verdict
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunCancelled, RunnerClient
-from raftkit.runner.purpose import ForVerdict
-from raftkit.runner.request import LogEvent, RunRequest
+from raftkit.runner.request import ForVerdict, LogEvent, RunRequest
 
 pytestmark = pytest.mark.slow
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftkit.pytest_plugin.arguments import is_found_suite
+from raftkit.pytest_plugin.options import is_found_suite
 
 pytest_plugins = "pytester"
 
@@ -94,7 +94,7 @@ def test_an_included_suite_is_found_in_a_project_whose_folder_has_brackets(pytes
     installed_suites = project / "venv" / "suites"
     installed_suites.mkdir(parents=True)
     (installed_suites / "2A.yaml").write_text(SUITE)
-    monkeypatch.setattr("raftkit.pytest_plugin.arguments.suites_dir", lambda: installed_suites)
+    monkeypatch.setattr("raftkit.pytest_plugin.options.suites_dir", lambda: installed_suites)
     monkeypatch.chdir(project)
 
     assert collected(pytester, "suites/2A.yaml", "--impl=reference") == ["venv/suites/2A.yaml::TestMine"]

@@ -12,8 +12,7 @@ from raftkit.commands.test import session
 from raftkit.model import SECOND, Clock, DiskModel, Limits, OracleSet, RunMode
 from raftkit.pytest_plugin import handover
 from raftkit.pytest_plugin.options import NO_FIELD_CHECKS
-from raftkit.sessions.test_session.plan import SessionPlan, SessionRun
-from raftkit.sessions.test_session.settings import Settings
+from raftkit.sessions.test_session.plan import SessionPlan, SessionRun, Settings
 from raftkit.suite import load_suite
 
 pytest_plugins = "pytester"

@@ -2,8 +2,8 @@
 
 from pathlib import Path
 
-from raftkit.runner.child.last_events import LastEvents
-from raftkit.support.processes.stacks import python_stacks
+from raftkit.runner.child.abnormal_result import LastEvents
+from raftkit.support.processes.crash_output import python_stacks
 
 
 def test_the_end_of_a_trace_tells_moment_step_and_events(tmp_path: Path) -> None:

@@ -4,7 +4,7 @@ from random import Random
 
 import pytest
 
-from raftkit.pytest_plugin.start_order import start_order
+from raftkit.pytest_plugin.collection import start_order
 
 
 def dealt(tests: str, workers: int) -> str:

@@ -10,8 +10,7 @@ from raftkit.report.ending import CommandEnding, Counts, count_texts
 from raftkit.report.files.junit import JunitCase, JunitOutcome, command_junit_xml, junit_xml
 from raftkit.report.files.report_files import ReportFiles
 from raftkit.support.files import AtomicFile
-from raftkit.support.output_files import OutputFile
-from raftkit.support.output_kinds import JSON_REPORT
+from raftkit.support.output_files import JSON_REPORT, OutputFile
 
 PASSED = CommandEnding(counts=Counts(passed=1))
 CASE = JunitCase(classname="2A", name="TestOne", seconds=1.5, outcome=None)

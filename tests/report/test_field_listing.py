@@ -8,9 +8,15 @@ from typer.testing import CliRunner
 from raftkit.cli import app
 from raftkit.errors import NoSuchRun
 from raftkit.explain.instrumented import recorded_changes
-from raftkit.explain.instrumented.field_changes import MOST_FIELD_NAMES, FieldChanges
+from raftkit.explain.instrumented.field_changes import (
+    MOST_FIELD_NAMES,
+    FieldChanges,
+    ServerState,
+    read_changes,
+    read_states,
+    write_states,
+)
 from raftkit.explain.instrumented.recorded_changes import changes_of
-from raftkit.explain.instrumented.states import ServerState, read_changes, read_states, write_states
 from raftkit.invariants.recording.records import (
     Changed,
     EntriesChanged,
@@ -22,7 +28,7 @@ from raftkit.invariants.recording.records import (
 )
 from raftkit.model import MS
 from raftkit.report.failure.field_listing import field_lines
-from raftkit.report.timeline._fields import fields_for_page
+from raftkit.report.timeline._embedded_data import fields_for_page
 from raftkit.sessions.saved.field_changes import load_changes
 from raftkit.sessions.saved.lookup import find_failure
 from raftkit.trace import ServerCrashed

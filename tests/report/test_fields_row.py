@@ -7,7 +7,7 @@ import pytest
 from raftkit.model import NO_STATEMENT, Basis, Blame, Explanation, Failure, FieldFact, Layer, Result, Verdict
 from raftkit.model.evidence import Evidence
 from raftkit.report.failure.failure_layout import failure_text
-from raftkit.report.failure.field_facts import fact_lines
+from raftkit.report.failure.rows import fact_lines
 from raftkit.report.failure.short_failure import Detail, cause_and_code, short_report
 from raftkit.report.files.json_report import json_test
 from raftkit.report.log_view import cells

@@ -32,7 +32,7 @@ from raftkit.report.screen.console import Console
 from raftkit.report.screen.folding import fit
 from raftkit.report.screen.last_screen import shrunk
 from raftkit.sessions.saved.history import DefectReport
-from raftkit.sessions.saved.session_defects import session_defects
+from raftkit.sessions.saved.text import session_defects
 
 UNKNOWN = Explanation(source="", rule="")
 

@@ -8,7 +8,7 @@ import pytest
 from raftkit_command import run_raftkit
 
 from raftkit.errors import ContractError, Refusal
-from raftkit.report.files.refusal import write_refusal
+from raftkit.report.files.json_report import write_refusal
 
 
 def test_each_error_of_gos_compiler_is_a_problem_with_a_path_from_here(tmp_path, monkeypatch):

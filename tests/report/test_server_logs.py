@@ -6,7 +6,7 @@ from random import Random
 import msgspec
 import pytest
 
-from raftkit.explain.instrumented.states import ServerState, cut_off, write_states
+from raftkit.explain.instrumented.field_changes import ServerState, cut_off, write_states
 from raftkit.model import MS, Code, CodeBasis, Explanation, Failure
 from raftkit.report.failure.server_logs import server_logs, with_crashes
 from raftkit.trace import Connected, ServerCrashed, ServerCreated, TestBegan

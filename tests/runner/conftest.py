@@ -9,8 +9,8 @@ import pytest
 
 from raftkit.model import SECOND, Limits, Result, RunMode
 from raftkit.runner import RunRequest
-from raftkit.runner.conditions import Conditions
 from raftkit.runner.deciding_run import run_and_explain
+from raftkit.runner.request import Conditions
 
 IDLE = """
     class Raft:

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from raftkit.cluster._app_facts import AppFacts, Saving
 from raftkit.errors import ContractError, RunFailed
 from raftkit.model import SECOND, Failure, Verdict
-from raftkit.runner.instruments.app_compaction import CompactionCheck
+from raftkit.runner.instruments.app import CompactionCheck
 from raftkit.trace import RpcReplied, RpcSent, Started, Trace
 from raftkit.worlds.messages import AppCompacted, AppEntryLost, AppLogCut, AppStarted, SetUpMistake
 

@@ -11,7 +11,7 @@ from raftkit.model import Limits, RunMode, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.instruments.debugger import Breakpoints, Condition, TimeDebugger
-from raftkit.runner.purpose import ForDebugger
+from raftkit.runner.request import ForDebugger
 
 ROOT = Path(__file__).parents[2]
 TEST = "TestBasicAgree2B"

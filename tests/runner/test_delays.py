@@ -9,8 +9,8 @@ from raftkit_command import run_raftkit
 from raftkit.model import SIMULATOR_VERSION, Limits, RunMode, Verdict
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.request import RunRequest
-from raftkit.sessions.batch.plan.offered_parts import offered_parts
-from raftkit.sessions.batch.plan.offered_parts import tests_of_parts as optional_tests
+from raftkit.sessions.batch.plan.batch_tests import offered_parts
+from raftkit.sessions.batch.plan.batch_tests import tests_of_parts as optional_tests
 from raftkit.suite import load_suite
 from raftkit.support.paths import impls_dir, suites_dir
 from raftkit.trace import read_trace

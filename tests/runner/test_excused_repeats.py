@@ -6,12 +6,10 @@ import pytest
 
 from raftkit.model import Limits, Verdict
 from raftkit.runner import RunRequest
-from raftkit.runner.conditions import PauseChoice
 from raftkit.runner.deciding_run import run_and_explain
-from raftkit.runner.purpose import ForCheck, ForDelve
+from raftkit.runner.request import ForCheck, ForDelve, PauseChoice
 from raftkit.runner.run_test import run_test
-from raftkit.runner.side_runs.collector import RecordCollector
-from raftkit.runner.side_runs.instrumented_run import record
+from raftkit.runner.side_runs.collector import RecordCollector, record
 
 RAFT = """
 import threading

@@ -11,8 +11,8 @@ from raftkit.oracles import futile_requests
 from raftkit.report.timeline import draw_beside
 from raftkit.runner import RunRequest
 from raftkit.runner.child import abnormal_result
+from raftkit.runner.child.abnormal_result import LastEvents, count_rpcs
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.child.last_events import LastEvents, count_rpcs
 from raftkit.runner.explaining.rerun_limits import can_be_instrumented
 from raftkit.suite import suites_dir
 from raftkit.support import explaining_limits

@@ -6,7 +6,7 @@ import pytest
 
 from raftkit.model import SECOND, Failure
 from raftkit.model.evidence import IdleServers
-from raftkit.runner.judging.idle_threads import with_idle_threads
+from raftkit.runner.judging.diagnose import with_idle_threads
 from raftkit.worlds import StuckThread
 
 

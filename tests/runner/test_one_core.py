@@ -13,7 +13,7 @@ import pytest
 from raftkit.model import Clock, Limits, RunMode, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
-from raftkit.runner.purpose import ForVerdict
+from raftkit.runner.request import ForVerdict
 from raftkit.suite import suites_dir
 from raftkit.support.processes import one_core
 from raftkit.support.processes.one_core import join_core, leave_core, on_all_cores, sharing_a_core

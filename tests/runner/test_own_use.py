@@ -13,7 +13,7 @@ from raftkit.model import Limits, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.child.harness_use import OBJECTS_PER_SLICE, held_bytes
+from raftkit.runner.child.heartbeat import OBJECTS_PER_SLICE, held_bytes
 from raftkit.runner.child.messages import CommandReceived, Done, Heartbeat, Ready
 from raftkit.runner.child.watchdog import LimitHit, Watchdog
 from raftkit.runner.deciding_run import run_and_explain

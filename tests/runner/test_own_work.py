@@ -11,7 +11,7 @@ from raftkit.model import Failure, Limits, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import IN_SIDE_RUN, RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.child.harness_use import HarnessUse
+from raftkit.runner.child.heartbeat import HarnessUse
 from raftkit.runner.child.watchdog import LimitHit, Watchdog
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.setup.assemble import EarlyEnd, run_unjudged
@@ -135,10 +135,8 @@ def test_a_starved_side_run_is_a_fault_of_the_machine():
 
 def test_a_dropped_try_is_booked_as_the_harness_s(monkeypatch):
     process = Mock(cpu_seconds=0.0, resident_bytes=0)
-    monkeypatch.setattr(
-        "raftkit.runner.child.harness_use.time", Mock(process_time=lambda: process.cpu_seconds)
-    )
-    monkeypatch.setattr("raftkit.runner.child.harness_use.own_resident_bytes", lambda: process.resident_bytes)
+    monkeypatch.setattr("raftkit.runner.child.heartbeat.time", Mock(process_time=lambda: process.cpu_seconds))
+    monkeypatch.setattr("raftkit.runner.child.heartbeat.own_resident_bytes", lambda: process.resident_bytes)
     use = HarnessUse(MIB)
     process.cpu_seconds, process.resident_bytes = 7.0, 5 * MIB
 

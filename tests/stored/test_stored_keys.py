@@ -20,8 +20,7 @@ from raftkit.commands.grade.output.class_files import Checksums
 from raftkit.commands.grade.people.decision_record import DecisionRecord
 from raftkit.commands.grade.suite_trial import Trial
 from raftkit.commands.triggers.session import _OpenSearch
-from raftkit.explain.instrumented.field_changes import FieldChanges
-from raftkit.explain.instrumented.states import ServerState
+from raftkit.explain.instrumented.field_changes import FieldChanges, ServerState
 from raftkit.model import Failure
 from raftkit.report.failure.decided import Decided
 from raftkit.report.failure.needs import Needs

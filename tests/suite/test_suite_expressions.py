@@ -13,7 +13,7 @@ from raftkit.errors import SuiteError
 from raftkit.suite._yaml_nodes import SourceLocation
 from raftkit.suite.expressions import Duration, Name, Percentage, Range, ServerNumber, Value, parse, show
 from raftkit.suite.expressions._evaluate import draw, evaluate
-from raftkit.suite.expressions._format import write
+from raftkit.suite.expressions._value_types import write
 
 PLACE = SourceLocation("x.yaml", 1, 1)
 

@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from raftkit.suite import load_suite, schema, steps, suites_dir
-from raftkit.suite._fields import specs
+from raftkit.suite._field_types import specs
 from raftkit.suite._generate_docs import replaced
 from raftkit.suite._schema import rendered
 from raftkit.suite._step import STEPS, sentence

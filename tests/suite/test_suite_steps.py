@@ -512,7 +512,7 @@ def test_a_suite_that_goes_wrong_while_it_runs_says_where(steps: str, says: str,
 
 def test_steps_without_end_are_stopped(monkeypatch: pytest.MonkeyPatch) -> None:
     """A hundred thousand times a hundred thousand steps that take no time."""
-    monkeypatch.setattr("raftkit.suite._context.MAX_STEPS_RUN", 10_000)
+    monkeypatch.setattr("raftkit.suite._step.MAX_STEPS_RUN", 10_000)
     steps = "- repeat: 100000\n  steps:\n    - {repeat: 100000, steps: [check_no_leader]}"
     cluster = FakeCluster(3)
     with pytest.raises(RunFailed, match="has run 10,000 steps"):

@@ -9,8 +9,7 @@ from pathlib import Path
 import pytest
 
 from raftkit.support.files import AtomicFile
-from raftkit.support.output_files import OutputFile, free_path, may_replace, refuse_taken_names
-from raftkit.support.output_kinds import (
+from raftkit.support.output_files import (
     APP_ADAPTER,
     EXPORT,
     GRADESCOPE_RESULTS,
@@ -20,6 +19,10 @@ from raftkit.support.output_kinds import (
     TIMELINE,
     TRACE,
     ZOO_MATRIX,
+    OutputFile,
+    free_path,
+    may_replace,
+    refuse_taken_names,
 )
 
 REPORT = b'{\n  "schema_version": 1,\n  "raftkit": "1.7.0",\n  "tests": []\n}\n'

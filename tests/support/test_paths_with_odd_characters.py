@@ -10,7 +10,7 @@ from raftkit.cli.commands import run
 from raftkit.contract import locate
 from raftkit.support.exit_codes import Exit
 from raftkit.support.paths import impls_dir, relative_path, suites_dir
-from raftkit.support.processes.stacks import python_stacks
+from raftkit.support.processes.crash_output import python_stacks
 
 
 def copy_raft_to(folder):

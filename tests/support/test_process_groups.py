@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from waiting import wait_until_ended
 
-from raftkit.runner.gotest.launch import ChildTest, Launch
+from raftkit.runner.gotest.process import ChildTest, Launch
 from raftkit.support.processes.group import GroupLeader, end_group, has_ended, without_own_limits
 
 PARENT = """

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 import pytest
 
-from raftkit.model.promise import Promise, PromiseKind
+from raftkit.model.evidence import Promise, PromiseKind
 from raftkit.trace import RpcSent
 from raftkit.trace.clones import CloneTrial
 

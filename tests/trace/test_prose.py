@@ -15,8 +15,7 @@ from raftkit.sessions.saved.replay import first_difference
 from raftkit.suite.steps.variables import Sleep
 from raftkit.trace import Trace, read_trace
 from raftkit.trace._events import EVENTS
-from raftkit.trace.prose import FACTS, digest_of_lines
-from raftkit.trace.without_prints import are_same_run
+from raftkit.trace.prose import FACTS, are_same_run, digest_of_lines
 
 ROOT = Path(__file__).parents[2]
 NAMES = {

@@ -42,7 +42,7 @@ def run(folder: Path, code: str) -> Result:
 @pytest.fixture
 def broken_observer(monkeypatch: pytest.MonkeyPatch) -> None:
     """Let the code that reads a log line's fields raise a TypeError."""
-    monkeypatch.setattr("raftkit.worlds.python._log_values._is_simple", None)
+    monkeypatch.setattr("raftkit.worlds.python._server_log._is_simple", None)
 
 
 @pytest.mark.usefixtures("broken_observer")

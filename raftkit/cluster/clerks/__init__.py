@@ -10,7 +10,6 @@ A clerk is the user's code, on a machine of its own. The package knows no suites
   ``runner/side_runs/raft_or_service.py`` then repeats the test on the reference. Only a failure in Raft is watched.
 """
 
-from raftkit.cluster.clerks._calls import CallKind
-from raftkit.cluster.clerks._clerks import PATIENCE_NS, Clerks
+from raftkit.cluster.clerks._clerks import PATIENCE_NS, CallKind, Clerks
 
 __all__ = ["PATIENCE_NS", "CallKind", "Clerks"]

@@ -9,8 +9,7 @@ places of the step ``crash_at_each_operation``.
 """
 
 from raftkit.cluster.faults._each_operation import CrashAfterEachSave, CrashAtEachOperation
-from raftkit.cluster.faults._fault import Fault
-from raftkit.cluster.faults._injector import FaultInjector
+from raftkit.cluster.faults._injector import Fault, FaultInjector
 from raftkit.cluster.faults._network_faults import RPCS, CutLinks, Delay, Drop, Duplicate
 from raftkit.cluster.faults._partition_shapes import (
     SHAPES,

@@ -2,13 +2,13 @@
 
 from collections import Counter
 from collections.abc import Callable
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from random import Random
+from typing import ClassVar
 
 import msgspec
 
 from raftkit.cluster import Cluster
-from raftkit.cluster.faults._fault import End, Fault
 from raftkit.cluster.faults._rare_events import Kind, RareEvents
 from raftkit.cluster.network import Link
 from raftkit.model import MS
@@ -16,10 +16,46 @@ from raftkit.model.injected_pauses import SLOWNESS
 from raftkit.simulator import random_stream
 from raftkit.trace import FaultBegan, FaultBit, FaultEnded
 
+OnEffect = Callable[[str], None]
+"""Called with a description whenever a fault has an effect."""
+End = Callable[[], None]
 NOBODY_NS = 50 * MS
 """How soon a nemesis that finds no server to strike tries again."""
 SHORTEST_NS = 1 * MS
 """How long a fault that comes again and again lasts at least, so that time goes on."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Fault:
+    """Something that goes wrong for a while.
+
+    Attributes:
+        kind: A word for its sort, the step's name in a suite.
+        text: What it is, in words: ``isolate S2``.
+        servers: The affected servers; empty if it affects none in particular.
+    """
+
+    kind: ClassVar[str] = ""
+
+    text: str
+    servers: tuple[int, ...] = ()
+    links: frozenset[Link] = frozenset()
+
+    def begin(self, cluster: Cluster, random: Random, bite: OnEffect) -> End:
+        """Let it take hold, at once.
+
+        Args:
+            random: A stream of its own.
+            bite: To be called at each effect.
+
+        Returns:
+            What ends it; it is called once, from a task.
+        """
+        raise NotImplementedError
+
+    def is_spent(self, bites: int) -> bool:
+        """Whether it can do nothing more after so many effects, although it has not been ended."""
+        return False
 
 
 class _ActiveFault(msgspec.Struct):

@@ -5,7 +5,7 @@ from random import Random
 from typing import ClassVar
 
 from raftkit.cluster import Cluster
-from raftkit.cluster.faults._fault import End, Fault, OnEffect
+from raftkit.cluster.faults._injector import End, Fault, OnEffect
 from raftkit.cluster.network import DeliveryPlan, LinkCut, MessageFilter, MessageRule
 from raftkit.model import MS
 from raftkit.trace.messages import MessageKind

@@ -6,7 +6,7 @@ from random import Random
 from typing import ClassVar
 
 from raftkit.cluster import Cluster, CrashPoint
-from raftkit.cluster.faults._fault import End, Fault, OnEffect
+from raftkit.cluster.faults._injector import End, Fault, OnEffect
 from raftkit.cluster.network import Link, SentMessage
 from raftkit.model import machine_name
 

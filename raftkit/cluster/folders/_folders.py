@@ -5,12 +5,21 @@ from collections import deque
 from msgspec.structs import replace
 
 from raftkit.cluster._server_state import ServerRecord
-from raftkit.cluster.folders._power_loss import Lost, losses
-from raftkit.cluster.folders._saved import KEPT_CHANGES, SavedFolder
+from raftkit.cluster.folders._saved import KEPT_CHANGES, Lost, SavedFolder, losses
 from raftkit.model import SIZE_LIMITS_UNCHECKED, DiskModel
-from raftkit.model.file_changes import CLONE, CrashedFolder, FolderMoment, MadeChange
-from raftkit.model.files import MOST_BYTES, MOST_NAMES, WRITES, FileChange, FolderImage, FolderOperation
-from raftkit.model.repair import Repair
+from raftkit.model.files import (
+    CLONE,
+    MOST_BYTES,
+    MOST_NAMES,
+    WRITES,
+    CrashedFolder,
+    FileChange,
+    FolderImage,
+    FolderMoment,
+    FolderOperation,
+    MadeChange,
+    Repair,
+)
 from raftkit.simulator import NEVER, random_stream
 from raftkit.trace import FileSynced, Persisted, PowerLost, Trace
 

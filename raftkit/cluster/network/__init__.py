@@ -3,10 +3,9 @@
 It carries bytes between numbered servers. Of Raft it knows the names of its messages, so that a rule can be
 aimed at one; it knows nothing of suites, or of where the servers run.
 
-``_delays.py`` chooses which messages are late, lost or repeated.
+``_message_faults.py`` chooses which messages are late, lost or repeated.
 """
 
-from raftkit.cluster.network._delays import Weather
 from raftkit.cluster.network._message_faults import (
     LEARNS_AFTER_MS,
     DeliveryPlan,
@@ -15,6 +14,7 @@ from raftkit.cluster.network._message_faults import (
     MessageFilter,
     MessageRule,
     SentMessage,
+    Weather,
 )
 from raftkit.cluster.network._name_translation import Learned, NameTranslator
 from raftkit.cluster.network._network import Network, RpcCall

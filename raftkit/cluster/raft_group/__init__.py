@@ -18,7 +18,7 @@ Reads and changes of members:
 from raftkit.cluster.raft_group._group import RaftGroup
 from raftkit.cluster.raft_group._membership import Membership
 from raftkit.cluster.raft_group._observed import ObservedGroup
-from raftkit.cluster.raft_group._service_options import SNAPSHOT_EVERY, ServiceOptions
+from raftkit.cluster.raft_group._service import SNAPSHOT_EVERY, ServiceOptions
 from raftkit.cluster.raft_group._snapshot_bytes import SnapshotSizes
 
 __all__ = ["SNAPSHOT_EVERY", "Membership", "ObservedGroup", "RaftGroup", "ServiceOptions", "SnapshotSizes"]

@@ -5,8 +5,12 @@ from typing import Any, Protocol
 
 import msgspec
 
-from raftkit.cluster.raft_group._tester_check_failures import never_offered, not_what_was_applied
+from raftkit.errors import RunFailed
+from raftkit.model import LATE_INDEX_NS
+from raftkit.model.evidence import LateIndex
 from raftkit.oracles.shared.applied_in_order import check_next, check_same, is_same
+from raftkit.support.text import short_repr
+from raftkit.worlds.messages import ApplyMessage, TakeApply, World
 
 _encode = msgspec.msgpack.Encoder().encode
 
@@ -82,3 +86,100 @@ class AppliedLogs:
                 raise not_what_was_applied(server, index, known, command)
         self.applied[server] = {index: command for index, command in enumerate(commands) if index}
         self.highest_applied = max(self.highest_applied, len(commands) - 1)
+
+
+def never_offered(server: int, index: int, command: Any) -> RunFailed:
+    """A command came from nowhere."""
+    return RunFailed.of(
+        "UnknownCommand",
+        f"server {server} applied a command that no client sent",
+        expected="only commands that were passed to start(), one at each index",
+        observed=f"command {short_repr(command)} at index {index}",
+        servers=[server],
+        index=index,
+    )
+
+
+def not_what_was_applied(server: int, index: int, known: tuple[int, Any] | None, command: Any) -> RunFailed:
+    """A snapshot says what no service has applied."""
+    applied = (
+        "no server has applied that index"
+        if known is None
+        else f"server {known[0]} applied {short_repr(known[1])}"
+    )
+    return RunFailed.of(
+        "SnapshotDiffers",
+        f"the snapshot of server {server} holds a command at index {index} that was never applied there",
+        expected="at each index, a snapshot has the command that was applied there (Raft §7, §5.4.3)",
+        observed=f"the snapshot has {short_repr(command)} at index {index}; {applied}",
+        servers=[server],
+        index=index,
+    )
+
+
+def corrupt_snapshot(server: int, snapshot: bytes) -> RunFailed:
+    """A snapshot has bytes that no service has made."""
+    return RunFailed.of(
+        "SnapshotCorrupt",
+        f"server {server} gave its service a snapshot that no service had made",
+        expected="the bytes that were passed to snapshot(index, snapshot), unchanged",
+        observed=f"{len(snapshot)} other bytes"
+        if snapshot
+        else "no bytes at all: the snapshot was not saved with the state, or not sent",
+        servers=[server],
+    )
+
+
+def snapshot_mismatch(server: int, claimed_index: int, real_index: int) -> RunFailed:
+    """A snapshot comes with the index of another."""
+    return RunFailed.of(
+        "SnapshotMismatch",
+        f"server {server} gave its service a snapshot with the wrong index",
+        expected=f"snapshot_index={real_index}, the last index inside the snapshot's bytes",
+        observed=f"snapshot_index={claimed_index}",
+        servers=[server],
+        index=claimed_index,
+    )
+
+
+# What becomes of an index that a service has not got: it comes a moment later, or never.
+#
+# It is looked for after the failure to which it led: the servers run on for a moment, without the network, and
+# nothing of that is recorded or judged.
+
+
+class MissingIndex(msgspec.Struct, frozen=True):
+    """An index that a service should have got next.
+
+    Attributes:
+        waiting: What the service has not taken yet.
+    """
+
+    server: int
+    index: int
+    at_ns: int
+    waiting: Sequence[ApplyMessage]
+
+    def fate(self, world: World) -> LateIndex | None:
+        """Find out whether it comes; None if the world ends before that is known."""
+        try:
+            came_ns = self._look(world)
+        except (RunFailed, MemoryError):
+            return None
+        return LateIndex(None if came_ns is None else came_ns - self.at_ns)
+
+    def _look(self, world: World) -> int | None:
+        now_ns, end_ns = self.at_ns, self.at_ns + LATE_INDEX_NS
+        messages = list(self.waiting)
+        while True:
+            for message in messages:
+                if message.index == self.index and message.command is not None:
+                    return now_ns
+                world.send(TakeApply(self.server))
+            if now_ns >= end_ns:
+                return None
+            idle = world.run_until(end_ns)
+            now_ns = idle.now_ns
+            messages = [
+                each for each in idle.outputs if type(each) is ApplyMessage and each.server == self.server
+            ]

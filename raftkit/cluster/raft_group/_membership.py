@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 
-from raftkit.cluster.raft_group._group_view import AGREE_WAIT_NS, GroupView, find_leader
+from raftkit.cluster.raft_group._liveness import AGREE_WAIT_NS, GroupView, find_leader
 from raftkit.errors import RunFailed
 from raftkit.model import MS, ChangeRule, Configuration, seconds
 from raftkit.oracles.shared.applied_in_order import is_same

@@ -10,7 +10,7 @@ from zlib import crc32
 
 from raftkit.cluster import Cluster
 from raftkit.cluster.raft_group._group import RaftGroup
-from raftkit.cluster.raft_group._service_options import ServiceOptions
+from raftkit.cluster.raft_group._service import ServiceOptions
 from raftkit.course.testers import ApplyFault
 from raftkit.errors import RunFailed
 from raftkit.oracles.shared.applied_in_order import check_snapshot

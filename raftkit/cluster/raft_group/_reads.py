@@ -4,7 +4,7 @@ from itertools import count
 
 import msgspec
 
-from raftkit.cluster.raft_group._group_view import GroupView, find_leader
+from raftkit.cluster.raft_group._liveness import GroupView, find_leader
 from raftkit.errors import RunFailed
 from raftkit.model import MS, SECOND, seconds
 from raftkit.simulator import Task

@@ -14,17 +14,16 @@ import msgspec
 
 from raftkit.cluster import Cluster
 from raftkit.cluster.raft_group import _service_warnings as warnings
-from raftkit.cluster.raft_group._applied_logs import AppliedLogs
-from raftkit.cluster.raft_group._service_options import ServiceOptions
-from raftkit.cluster.raft_group._snapshot_bytes import Contents, SnapshotBytes
-from raftkit.cluster.raft_group._tester_check_failures import corrupt_snapshot, snapshot_mismatch
-from raftkit.course.testers import ApplyFault
+from raftkit.cluster.raft_group._applied_logs import AppliedLogs, corrupt_snapshot, snapshot_mismatch
+from raftkit.cluster.raft_group._snapshot_bytes import Contents, SnapshotBytes, SnapshotSizes
+from raftkit.course.testers import OWN_TESTER, ApplyFault, Tester
 from raftkit.errors import RunFailed
 from raftkit.model import MS, BehaviourWarning, BeyondCourse
 from raftkit.oracles.shared.applied_in_order import old_snapshot
 from raftkit.trace import Applied, Restored, SnapshotApplied, SnapshotTaken
 from raftkit.worlds.messages import ApplyMessage, Snapshot, TakeApply
 
+SNAPSHOT_EVERY = 10
 STAGGER = 3
 """Indexes by which the snapshots of neighbours lie apart, where they do; it shares no factor with ten."""
 SLOW_NS = 250 * MS
@@ -41,6 +40,40 @@ ADAPTER_IMAGE = b"\x00service"
 """Marks the saved state of a Go adapter (``imageStart`` in service.go). Its library's snapshot is one of the service
 and the commands since, so a newer one may contain an older one of the service."""
 _decode = msgspec.msgpack.Decoder().decode
+
+
+class ServiceOptions(msgspec.Struct, frozen=True, kw_only=True):
+    """How the services of a group behave.
+
+    Attributes:
+        snapshots: Whether a service makes snapshots.
+        every: After how many applied entries it makes the next.
+        sizes: Draws the sizes to which snapshots are padded; None for no padding.
+        staggered: Whether each service makes its snapshots at different indexes.
+        slow: Whether one service at a time is slow for some entries.
+        tester: The tester whose service they stand for.
+        is_as_course: Whether they allow all that this tester does not notice.
+        sees_late_applies: Whether a server's threads go on after its crash, as under the course's tester.
+    """
+
+    snapshots: bool = False
+    every: int = SNAPSHOT_EVERY
+    sizes: SnapshotSizes | None = None
+    staggered: bool = False
+    slow: bool = False
+    tester: Tester = OWN_TESTER
+    is_as_course: bool = False
+    sees_late_applies: bool = True
+
+    @property
+    def missed(self) -> ApplyFault:
+        """The faults that the course's tester does not notice in this test."""
+        return self.tester.misses_with_snapshots if self.snapshots else self.tester.misses
+
+    @property
+    def allowed(self) -> ApplyFault:
+        """The faults that get only a warning."""
+        return self.tester.allows | self.missed if self.is_as_course else self.tester.allows
 
 
 class _Reading:

@@ -9,7 +9,7 @@ from collections import defaultdict
 from dataclasses import dataclass
 from typing import Any
 
-from raftkit.cluster.raft_group._group_view import GroupView, find_leader
+from raftkit.cluster.raft_group._liveness import GroupView, find_leader
 from raftkit.model import MS, seconds
 from raftkit.oracles.shared.applied_in_order import is_same
 from raftkit.simulator import TIMED_OUT, Task

@@ -13,7 +13,7 @@ from math import exp, lgamma
 
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.sessions.batch.record.journal import Entry
-from raftkit.sessions.batch.tally.statistics import Interval, binomial_interval
+from raftkit.sessions.batch.tally.counts import Interval, binomial_interval
 
 LEVEL = 0.05
 """A difference counts if equal rates would produce it with less than this probability."""

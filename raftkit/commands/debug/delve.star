@@ -1,5 +1,5 @@
 # raftkit's commands at Delve's prompt, in Starlark. They use the variables of worlds/go/source/probes.
-# delve_process.py appends own_files, the paths of the user's files.
+# go_session.py appends own_files, the paths of the user's files.
 
 # The values of Go's reflect.Kind.
 ARRAY, MAP, POINTER, SLICE, STRING, STRUCT = "array", "map", "ptr", "slice", "string", "struct"

@@ -12,8 +12,7 @@ from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.instruments.debugger import Breakpoints, TimeDebugger
 from raftkit.runner.instruments.line_visits import LineStop, Visit
 from raftkit.runner.instruments.missed_saves import MissedSaves
-from raftkit.runner.purpose import ForDebugger
-from raftkit.runner.request import RunRequest
+from raftkit.runner.request import ForDebugger, RunRequest
 from raftkit.sessions.saved.replay import Replay, ReplayPlan, replay_file
 from raftkit.sessions.saved.replay_text import show_replay
 from raftkit.support.exit_codes import Exit

@@ -11,11 +11,10 @@ from pathlib import Path
 import msgspec
 
 from raftkit.commands.explore.bounds import Bounds, TestSteps, pace_for, shortest_for
-from raftkit.commands.explore.drawn_timeouts import find_other_timeouts
-from raftkit.commands.explore.fault_moments import find_strikes
+from raftkit.commands.explore.fault_moments import find_other_timeouts, find_strikes
 from raftkit.commands.explore.planned_run import Story, Strike, silent_tree
+from raftkit.commands.shrink.candidate_check import TreeRunner
 from raftkit.commands.shrink.suite_tree import Tree
-from raftkit.commands.shrink.tree_runner import TreeRunner
 from raftkit.errors import RaftkitError
 from raftkit.model import Result, Verdict
 from raftkit.model.failure_kinds import is_unsafe

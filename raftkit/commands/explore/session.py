@@ -28,12 +28,11 @@ from raftkit.runner.repeating.tested_source import (
 )
 from raftkit.runner.request import RunRequest
 from raftkit.sessions.batch.plan.batch_tests import name_of_raft
-from raftkit.sessions.batch.record.folder_lock import FolderInUse, lock_folder
+from raftkit.sessions.batch.record.batch_folder import FolderInUse, lock_folder
 from raftkit.sessions.batch.workers.cores_and_signals import cores, interrupt_on_signals
 from raftkit.sessions.saved.store import hide_from_git
 from raftkit.support.exit_codes import Exit
-from raftkit.support.output_files import free_path, may_replace
-from raftkit.support.output_kinds import SUITE
+from raftkit.support.output_files import SUITE, free_path, may_replace
 from raftkit.support.paths import impls_dir, relative_path
 from raftkit.support.text import format_duration, pluralize, sanitize_line
 

@@ -2,26 +2,36 @@
 
 from collections import Counter
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 
-from raftkit.model import Result
+from raftkit.course.names import own_part
+from raftkit.model import Clock, Result, RunMode
+from raftkit.model.harshness import Harshness
 from raftkit.report.checks.finding_text import defects_json, findings_json
 from raftkit.report.files.json_report import encode_test, json_report
-from raftkit.report.reported_result import ReportedResult
+from raftkit.report.reported_result import ReportedResult, next_line
 from raftkit.report.screen.console import Console, ProgressLine
 from raftkit.report.screen.terminal import open_screen
+from raftkit.runner.gotest.build import Package
+from raftkit.runner.gotest.labs import is_service, names_a_lab
+from raftkit.sessions.batch.plan.options import BatchOptions
+from raftkit.sessions.batch.plan.planner import has_extra_runs
+from raftkit.sessions.batch.plan.spec import BatchSpec
 from raftkit.sessions.batch.record.journal import Entry
-from raftkit.sessions.batch.tally.defects import for_screen
+from raftkit.sessions.batch.tally.failure_groups import for_screen
 from raftkit.sessions.batch.tally.progress import RunProgress
 from raftkit.sessions.batch.views.live_view import output_lines
 from raftkit.sessions.batch.views.reporters import ResultFile, View
 from raftkit.sessions.batch.views.summary import group_report, left_lines
-from raftkit.support.output_files import OutputFile
-from raftkit.support.output_kinds import JSON_REPORT
+from raftkit.sessions.options import gotest_options
+from raftkit.support.output_files import JSON_REPORT, OutputFile
 from raftkit.support.processes.stats import command_seconds
 
 WRITE_SECONDS = 1.0
 """How often the JSON file is written anew."""
+MANY_RUNS = 100
+"""What ``next`` suggests for each test, as the guides do. So many passes rule out a failure rate above 3 %."""
 
 
 class OneSeedView(View):
@@ -123,3 +133,36 @@ class JsonFile(ResultFile):
                 **findings_json(checks),
             },
         )
+
+
+def next_step(options: BatchOptions, package: Package, spec: BatchSpec) -> str:
+    """Return the lines that follow a pass. It leads one step up: more seeds, --race, --harsh, ``raftkit test``."""
+    if options.resume:
+        return ""
+    mode, runs, impl = spec.mode, spec.seeds.size or MANY_RUNS, ["--impl", spec.versions[0].named]
+    chosen = [*(name for name in options.names if not names_a_lab(name)), *options.filter_options]
+
+    def again(why: str, mode: RunMode, runs: int) -> str:
+        same = [*chosen, *impl]
+        return next_line(
+            why, ["gotest", *same, *gotest_options(options.limits, mode), *["-n", str(runs)] * (runs > 1)]
+        )
+
+    if not (mode.race or mode.condition):
+        # No run of a gotest batch has the race detector, and one run with it shows what many seeds miss.
+        races = [] if mode.isolate else [again("look for data races", replace(mode, race=True), 1)]
+        if runs < MANY_RUNS and mode.clock is Clock.VIRTUAL:
+            more_seeds = again("try more seeds", mode, MANY_RUNS)
+            return "\n".join([more_seeds, *races]) if has_extra_runs(spec) else more_seeds
+        if races:
+            return races[0]
+    if not mode.condition:
+        harsh = replace(
+            mode, condition=Harshness.INJECTED_PAUSES, race=False, calm=False, clock=Clock.VIRTUAL
+        )
+        return again("inject pauses", harsh, MANY_RUNS)
+    # Who has chosen some tests may not have written the other parts yet.
+    parts = list(dict.fromkeys(test.part for test in spec.tests)) if chosen else []
+    if not is_service(package) and all(map(own_part, parts)):
+        return next_line("try more checks and faults", ["test", *parts, *impl, *["--isolate"] * mode.isolate])
+    return again("try more seeds", mode, 10 * runs)

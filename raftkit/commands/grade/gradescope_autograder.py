@@ -26,7 +26,7 @@ from raftkit.commands.grade.execution.fingerprint import GradeError
 from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask, GradingWorker
 from raftkit.commands.grade.gradebook import StudentGrade, Visibility
 from raftkit.commands.grade.grading import Grading
-from raftkit.commands.grade.output._gradescope import gradescope_results, hidden_tests
+from raftkit.commands.grade.output._test_results import gradescope_results, hidden_tests
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.rubric import Rubric
 from raftkit.commands.grade.rubric.reader import load_rubric
@@ -38,8 +38,7 @@ from raftkit.runner.child.client import RunCancelled, never_cancel
 from raftkit.sessions.after_verdict import SEARCH_FOR_CAUSES, after_verdict
 from raftkit.suite import suites_dir
 from raftkit.support.machine_faults import container_memory_bytes
-from raftkit.support.output_files import OutputFile
-from raftkit.support.output_kinds import GRADESCOPE_RESULTS
+from raftkit.support.output_files import GRADESCOPE_RESULTS, OutputFile
 
 KEY = "submission"
 OWN_BYTES = 256 << 20

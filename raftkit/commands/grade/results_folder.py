@@ -17,7 +17,7 @@ from raftkit.commands.grade.people.decision_files import JOINED, own_files
 from raftkit.commands.grade.people.decision_record import RECORD_FILE
 from raftkit.commands.grade.staff_solution import SOLUTION
 from raftkit.commands.grade.suite_trial import SCRATCH, TRIALS_FILE
-from raftkit.sessions.batch.record.folder_lock import lock_folder
+from raftkit.sessions.batch.record.batch_folder import lock_folder
 from raftkit.sessions.batch.record.journal import JOURNAL_FILE
 from raftkit.support.output_files import free_path, refuse_taken_names
 from raftkit.support.paths import relative_path

@@ -21,7 +21,7 @@ from raftkit.contract import locate
 from raftkit.model import CHECKS, SIMULATOR_VERSION, Limits
 from raftkit.report.reported_result import repeat_command
 from raftkit.runner.repeating.one_version import with_one_version
-from raftkit.sessions.batch.record.run_folder import case_folder, remove_run_folder
+from raftkit.sessions.batch.record.result_writer import case_folder, remove_run_folder
 from raftkit.sessions.batch.workers.pool import Pool
 from raftkit.sessions.batch.workers.task import TaskFiles
 from raftkit.sessions.options import run_options

@@ -8,8 +8,7 @@ from typing import NamedTuple
 
 from raftkit.commands.new_app_adapter._procfile import ProcessLine, Procfile
 from raftkit.commands.new_app_adapter._shell_words import split_at_variables
-from raftkit.support.output_files import may_replace
-from raftkit.support.output_kinds import APP_ADAPTER
+from raftkit.support.output_files import APP_ADAPTER, may_replace
 
 _HEAD = '"""Connects this project\'s Raft to raftkit. `raftkit docs apps` says what else can be set."""'
 

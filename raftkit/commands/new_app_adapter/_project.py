@@ -11,13 +11,15 @@ from functools import partial
 from pathlib import Path
 
 from raftkit.commands.new_app_adapter._env_values import EnvValues
-from raftkit.commands.new_app_adapter._examples import ShownCommand, line_like, shown_commands
-from raftkit.commands.new_app_adapter._parameters import (
+from raftkit.commands.new_app_adapter._examples import (
     AppParameter,
+    ShownCommand,
     Spelling,
     line_for,
+    line_like,
     meaning_of,
     parameters_in,
+    shown_commands,
     spellings_for,
 )
 from raftkit.commands.new_app_adapter._procfile import (
@@ -39,7 +41,7 @@ from raftkit.contract import (
 )
 from raftkit.course.go.text import read_text
 from raftkit.errors import ContractError
-from raftkit.runner.repeating.python_imports import imported_files
+from raftkit.runner.repeating.tested_source import imported_files
 from raftkit.support.text import sanitize_line
 from raftkit.worlds.missing_modules import find_own_module
 

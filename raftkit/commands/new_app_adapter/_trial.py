@@ -13,24 +13,27 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from raftkit.commands.new_app_adapter._adapter_text import AdapterDraft, is_replaceable
-from raftkit.commands.new_app_adapter._addresses import addresses_in, called_ends, client_ports_in
-from raftkit.commands.new_app_adapter._any_size import for_any_size
+from raftkit.commands.new_app_adapter._examples import for_any_size
 from raftkit.commands.new_app_adapter._procfile import FEWEST_SERVERS, MOST_SERVERS, PROCFILE, Procfile
 from raftkit.commands.new_app_adapter._project import AppProject, ProcfileMaker
 from raftkit.commands.new_app_adapter._submit import submit_for
 from raftkit.commands.new_app_adapter._variables import UNCOMMITTED, choose_getters, has_got_command
-from raftkit.commands.new_app_adapter._watched_run import AppError, WatchedRun
+from raftkit.commands.new_app_adapter._watched_run import (
+    AppError,
+    WatchedRun,
+    addresses_in,
+    called_ends,
+    client_ports_in,
+)
 from raftkit.contract import APP_ADAPTER_FILE, WATCHING_ADAPTER_FILE
 from raftkit.contract.app_adapter import FIRST_PORT
 from raftkit.errors import ContractError
 from raftkit.model import Failure, Limits, OracleSet, RunMode, Verdict
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.conditions import Conditions
-from raftkit.runner.request import RunRequest
+from raftkit.runner.request import Conditions, RunRequest
 from raftkit.support.exit_codes import Exit
-from raftkit.support.output_files import OutputFile
-from raftkit.support.output_kinds import APP_ADAPTER
+from raftkit.support.output_files import APP_ADAPTER, OutputFile
 from raftkit.support.text import sanitize_lines
 from raftkit.trace import Event, TraceError, read_trace
 

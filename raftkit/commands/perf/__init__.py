@@ -3,5 +3,5 @@
 ::
 
     a batch for each version ──▶ a trace ──▶ its samples ──▶ figures ──▶ comparison ──▶ table, page, JSON
-    batch.py                                 samples.py      figures.py  compare.py
+    batch.py                                 samples.py      compare.py  compare.py
 """

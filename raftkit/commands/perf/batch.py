@@ -5,7 +5,7 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from functools import partial
 
-from raftkit.commands.perf.figures import Measurements
+from raftkit.commands.perf.compare import Measurements
 from raftkit.commands.perf.samples import read_samples
 from raftkit.commands.stress.command import StressCommand, first_lines
 from raftkit.errors import MachineFault

@@ -1,4 +1,4 @@
-"""Decides whether a metric of the tested Raft is better or worse than that of another version.
+"""The figures of one version over all seeds, and whether they are better or worse than another's.
 
 The samples of one seed share a leader and its timers, so they are not independent. Each seed therefore gives one value
 for each version, and Wilcoxon's signed-rank test compares these pairs. It assumes no distribution, which matters here:
@@ -7,13 +7,16 @@ a failover takes one election or two, and may never finish.
 Source: F. Wilcoxon, "Individual comparisons by ranking methods", Biometrics Bulletin 1 (1945).
 """
 
+from array import array
 from bisect import bisect_left, bisect_right
+from collections import defaultdict
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from math import copysign, hypot, inf
+from math import ceil, copysign, hypot, inf
 from statistics import NormalDist, median
+from threading import Lock
 
-from raftkit.commands.perf.figures import Measurements
+from raftkit.commands.perf.samples import RunSamples
 from raftkit.model.metrics import METRICS
 
 LEVEL = 0.01
@@ -25,6 +28,60 @@ SMALLEST_CHANGE = 0.01
 
 BETTER = "better"
 WORSE = "worse"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Figures:
+    """One metric of one version. A figure is infinite if it falls on a sample that never finished."""
+
+    median: float
+    p99: float
+    max: float
+    count: int
+    unfinished: int
+
+
+class Measurements:
+    """Gathers the samples of a batch. Its workers call ``add`` from their threads.
+
+    Attributes:
+        first_runs: By workload, its lowest seed and that run, for the plots over time.
+    """
+
+    def __init__(self) -> None:
+        self.first_runs: dict[str, tuple[int, RunSamples]] = {}
+        self._by_seed: dict[str, dict[int, array[float]]] = defaultdict(dict)  # by metric, then by seed
+        self._lock = Lock()
+
+    def add(self, workload: str, seed: int, run: RunSamples) -> None:
+        """Take the samples of a run."""
+        with self._lock:
+            for metric, samples in run.by_metric.items():
+                self._by_seed[metric].setdefault(seed, array("d")).extend(samples)
+            if workload not in self.first_runs or seed < self.first_runs[workload][0]:
+                self.first_runs[workload] = seed, run
+
+    def by_seed(self, metric: str) -> dict[int, "array[float]"]:
+        """Return the samples of each seed that has any."""
+        return self._by_seed.get(metric, {})
+
+    def sorted_samples(self, metric: str) -> list[float]:
+        """Return the samples of all seeds."""
+        return sorted(sample for samples in self.by_seed(metric).values() for sample in samples)
+
+    def figures(self) -> dict[str, Figures]:
+        """Return the figures of each metric that has samples."""
+        figures = {}
+        for metric in METRICS:
+            if samples := self.sorted_samples(metric):
+                figures[metric] = Figures(
+                    median=median(samples),
+                    p99=samples[ceil(len(samples) * 99 / 100) - 1],
+                    max=samples[-1],
+                    count=len(samples),
+                    unfinished=samples.count(inf),
+                )
+        return figures
 
 
 @dataclass(frozen=True, slots=True)

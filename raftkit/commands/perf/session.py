@@ -8,15 +8,14 @@ import shutil
 from dataclasses import replace
 from pathlib import Path
 
-from raftkit.commands.bisect.versions import version
+from raftkit.commands.bisect.session import version
 from raftkit.commands.perf.batch import PerfBatch
-from raftkit.commands.perf.json_report import perf_report
-from raftkit.commands.perf.table import PerfTable
+from raftkit.commands.perf.table import PerfTable, perf_report
 from raftkit.contract import locate
 from raftkit.report.ending import EXITS, RunVerdict
 from raftkit.report.screen.terminal import say
 from raftkit.runner.repeating.tested_source import Implementation
-from raftkit.runner.setup.subject import implementation_name, scope_for
+from raftkit.runner.setup.find_test import implementation_name, scope_for
 from raftkit.sessions.batch.plan.batch_tests import load_implementation, name_tests
 from raftkit.sessions.batch.plan.options import BatchOptions
 from raftkit.sessions.batch.plan.seeds import Seeds
@@ -26,8 +25,7 @@ from raftkit.sessions.batch.session import run_batch
 from raftkit.sessions.build_progress import make_first_build
 from raftkit.suite import Test, find_tests, suites_dir
 from raftkit.support.files import AtomicFile, encode_json
-from raftkit.support.output_files import OutputFile, refuse_taken_names
-from raftkit.support.output_kinds import JSON_REPORT
+from raftkit.support.output_files import JSON_REPORT, OutputFile, refuse_taken_names
 from raftkit.support.paths import relative_path
 
 USUAL_SEEDS = 10

@@ -4,41 +4,43 @@ from collections.abc import Callable, Generator, Sequence
 from contextlib import ExitStack, closing
 from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 import typer
 
 from raftkit.commands.fitting_chaos_tests import tests_beyond_the_lab
-from raftkit.commands.stress.failure_search import SuiteFailureSearch
-from raftkit.commands.stress.json_report import stress_report
 from raftkit.commands.stress.next_step import next_step
 from raftkit.contract import SAVING, locate, with_tested_subclass
 from raftkit.course.name_filter import NameFilter
 from raftkit.model import CHAOS, RunMode
+from raftkit.report.checks.finding_text import defects_json, findings_json
+from raftkit.report.files.json_report import VERSIONS, refusal_json
 from raftkit.report.screen.terminal import open_screen, print_text
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.explaining.rerun_limits import RERUN_SECONDS, expected_seconds
 from raftkit.runner.repeating.tested_source import Implementation
+from raftkit.runner.setup.find_test import implementation_name, scope_for
 from raftkit.runner.setup.go_lab import edition_for
-from raftkit.runner.setup.subject import implementation_name, scope_for
 from raftkit.runner.setup.unsupported_tests import impossible_faults, runnable_tests
+from raftkit.sessions.batch.background_search import FailureSearch
 from raftkit.sessions.batch.finding_search import FindingSearch
 from raftkit.sessions.batch.plan.batch_tests import (
+    lacking_part,
     load_implementation,
     name_of_raft,
     name_tests,
+    offered_parts,
     selection_of,
 )
-from raftkit.sessions.batch.plan.offered_parts import lacking_part, offered_parts
 from raftkit.sessions.batch.plan.options import BatchOptions
 from raftkit.sessions.batch.plan.second_runs import RERUNNING, FailureToExplain, choose_explained
 from raftkit.sessions.batch.plan.spec import BatchSpec, PlannedTest
 from raftkit.sessions.batch.record.journal import Entry
-from raftkit.sessions.batch.session import (
-    BatchCommand,
-)
-from raftkit.sessions.batch.tally.counts import Line
+from raftkit.sessions.batch.session import BatchCommand
+from raftkit.sessions.batch.tally.counts import CONFIDENCE, Interval, Line, RunCount
 from raftkit.sessions.batch.tally.progress import RunProgress
 from raftkit.sessions.batch.views.reporters import BatchReporter, JsonSummary, ResultFile
+from raftkit.sessions.batch.views.summary import group_report
 from raftkit.sessions.batch.workers.pool import LocalPool
 from raftkit.sessions.batch.workers.suite_worker import SuiteWorker
 from raftkit.sessions.batch.workers.task import BatchTask, TaskWorker
@@ -53,6 +55,25 @@ from raftkit.support.text import pluralize, sanitize_line
 USUAL_RUNS = 100
 CHAOS_COST = 40.0
 """A drawn scenario takes about 0.6 seconds of processor time, an ordinary test of the lab 0.015."""
+
+
+class SuiteFailureSearch(FailureSearch[RunnerClient, bool]):
+    """Gives a failure its instrumented run, which stores what it finds in the failure's folder."""
+
+    def _cost_of(self, entry: Entry) -> FailureToExplain[Entry]:
+        return FailureToExplain(run=entry, symptom=None, seconds=expected_seconds(entry.cpu_seconds))
+
+    def _search(self, worker: RunnerClient, entry: Entry) -> bool:
+        failure = find_uninstrumented(SavedRun(self._progress.folder, entry.folder))
+        if failure is None:
+            return False
+        cost = self._cost_of(entry)
+        failure.make(worker, RERUN_SECONDS if cost.is_quick else cost.most_seconds)
+        return True
+
+    def _take(self, entry: Entry, found: bool) -> None:
+        if found and self._folder_of(entry).is_dir():
+            self._progress.explained.append(entry)
 
 
 class StressCommand(BatchCommand):
@@ -245,3 +266,47 @@ def first_lines(progress: RunProgress, jobs: int, names: Sequence[str] = ()) -> 
     roots = [locate(version.spec).roots[0] for version in spec.versions if version.go]
     head += dict.fromkeys(line for root in roots for line in go_lines(root))
     return head
+
+
+def stress_report(progress: RunProgress) -> dict[str, Any]:
+    """Return the report of a stress run."""
+    return {
+        **VERSIONS,
+        "implementation": progress.spec.versions[0].named,
+        "seeds": str(progress.spec.seeds),
+        **progress.ending.as_json(),
+        **refusal_json(progress.refusal, progress.spec.versions[0].spec),
+        "confidence": CONFIDENCE,
+        "wall_seconds": round(progress.seconds, 3),
+        "folder": str(progress.folder),
+        "tests_not_run": progress.tests_not_run,
+        "all": _count(progress.tally.all),
+        "tests": [{"test": name} | _count(count) for name, count in progress.tally.tests.items()],
+        "groups": [group_report(progress, group) for group in progress.tally.groups],
+        "not_judged": progress.tally.unjudged.as_json(),
+        "remarks": progress.tally.behaviour_warnings.as_json(),
+        "warnings": progress.run_warnings.texts,
+        **defects_json(progress.find_defects().defects, progress.check_summary()),
+        **findings_json(progress.check_summary()),
+    }
+
+
+def _count(count: RunCount) -> dict[str, Any]:
+    return {
+        "runs": count.made,
+        "passed": count.passed,
+        "failed": count.failed,
+        "vacuous": count.vacuous,
+        "not_applicable": count.not_applicable,
+        "errors": count.errors,
+        "mean_lab_seconds": round(count.mean_lab_seconds, 6),
+        "slowest_lab_seconds": count.slowest_ns / 1e9,
+        "slowest_seed": count.slowest_seed,
+        "cpu_seconds": round(count.cpu_seconds, 3),
+        "failure_rate": rate(count.rate),
+    }
+
+
+def rate(found: Interval) -> dict[str, Any]:
+    """A rate and its interval."""
+    return {"rate": found.rate, "low": found.low, "high": found.high, "failed": found.failed, "of": found.of}

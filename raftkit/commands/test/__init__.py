@@ -6,7 +6,7 @@
    ``raftkit/pytest_plugin/__init__.py``. Meanwhile, ``reporter.py`` prints each result.
 4. After pytest has ended, ``follow_up.py`` makes further runs, which explain failures and check passes.
 5. ``last_failed.py`` remembers the failures, and ``junit.py`` makes the JUnit report.
-6. ``reporter.py`` prints the last screen. After a pass, ``next_step.py`` suggests a harder test there.
+6. ``reporter.py`` prints the last screen. After a pass, ``session.py`` suggests a harder test there.
 
-``watch.py`` starts a session after each save. ``listings.py`` has the output of ``--collect-only`` and ``--durations``.
+``watch.py`` starts a session after each save. ``reporter.py`` has the output of ``--collect-only`` and ``--durations``.
 """

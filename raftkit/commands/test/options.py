@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from raftkit.contract import locate
 from raftkit.course.name_filter import NameFilter
 from raftkit.model import Limits, Profile, RunMode
-from raftkit.sessions.test_session.settings import Settings
+from raftkit.sessions.test_session.plan import Settings
 from raftkit.suite import PARTS
 from raftkit.support.paths import impls_dir, new_run_folder
 

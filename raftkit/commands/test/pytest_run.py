@@ -6,12 +6,11 @@ pytest's arguments only set up pytest itself, and name no test. The settings and
 
 import importlib
 import os
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 
 import pytest
 
-from raftkit.commands.test.environment import UNUSED_PLUGINS, without_user_pytest_config
 from raftkit.commands.test.reporter import Reporter
 from raftkit.pytest_plugin.controller import controller_of
 from raftkit.pytest_plugin.handover import Handover
@@ -19,6 +18,39 @@ from raftkit.runner.child.client import prestarted
 from raftkit.runner.child.main import load_harness
 from raftkit.runner.child.process import can_copy
 from raftkit.sessions.test_session.results import SessionResults
+
+UNUSED_PLUGINS = (
+    "cacheprovider",
+    "capture",
+    "debugging",
+    "doctest",
+    "faulthandler",
+    "junitxml",
+    "legacypath",
+    "logging",
+    "monkeypatch",
+    "pastebin",
+    "python",
+    "recwarn",
+    "setuponly",
+    "setupplan",
+    "stepwise",
+    "subtests",
+    "terminal",
+    "threadexception",
+    "tmpdir",
+    "unittest",
+    "unraisableexception",
+    "warnings",
+)
+"""pytest's built-in plugins that ``raftkit test`` turns off. Without them, pytest starts faster and prints nothing."""
+
+_PYTEST_VARIABLES = {
+    "PYTEST_ADDOPTS": None,
+    "PYTEST_PLUGINS": None,
+    "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
+}
+"""The environment in which pytest runs. None removes a variable."""
 
 
 def run_pytest(handover: Handover, reporter: Reporter, *, jobs: int, max_failures: int) -> int:
@@ -89,3 +121,22 @@ def _pytest_arguments(jobs: int, max_failures: int) -> list[str]:
     if max_failures:
         arguments.append(f"--maxfail={max_failures}")
     return arguments
+
+
+@contextmanager
+def without_user_pytest_config() -> Iterator[None]:
+    """Set pytest's environment variables for the duration of a block."""
+    old_values = {name: os.environ.get(name) for name in _PYTEST_VARIABLES}
+    _set_environment(_PYTEST_VARIABLES)
+    try:
+        yield
+    finally:
+        _set_environment(old_values)
+
+
+def _set_environment(values: Mapping[str, str | None]) -> None:
+    for name, value in values.items():
+        if value is None:
+            os.environ.pop(name, None)
+        else:
+            os.environ[name] = value

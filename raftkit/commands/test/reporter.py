@@ -5,11 +5,10 @@ from collections.abc import Callable, Iterable
 
 import pytest
 
-from raftkit.commands.test.listings import duration_lines
 from raftkit.commands.test.options import Options
-from raftkit.commands.test.selection import Selection
+from raftkit.commands.test.selection import Selection, make_plan, select_tests
 from raftkit.contract import locate, service_title, shown_name, title_of, with_tested_subclass
-from raftkit.model import Clock
+from raftkit.model import Clock, Result, Verdict
 from raftkit.pytest_plugin.collection import node_id_of
 from raftkit.pytest_plugin.controller import controller_of
 from raftkit.report.reported_result import ReportedResult
@@ -19,12 +18,14 @@ from raftkit.runner.request import LogEvent
 from raftkit.sessions.build_progress import go_lines
 from raftkit.sessions.open_failures import other_simulator_notes, repeat_notes
 from raftkit.sessions.options import run_options
-from raftkit.sessions.test_session.plan import SessionPlan
+from raftkit.sessions.saved.test_names import test_name
+from raftkit.sessions.test_session.plan import SessionPlan, SessionRun
 from raftkit.sessions.test_session.results import SessionResults
+from raftkit.support.exit_codes import Exit
 from raftkit.support.machine_faults import fault_of
 from raftkit.support.paths import impls_dir
 from raftkit.support.processes.stats import command_cpu_seconds, command_seconds
-from raftkit.support.text import sanitize_lines
+from raftkit.support.text import pluralize, sanitize_line, sanitize_lines
 
 
 class Reporter:
@@ -199,3 +200,42 @@ def _implementation_title(options: Options, selection: Selection) -> str:
     else:
         title = title_of(implementation)  # raftkit has found it, so the title may have to say more
     return with_tested_subclass(title, implementation)
+
+
+def list_tests(options: Options) -> int:
+    """Print the tests that a session would run, by names that the command accepts. Return the exit code.
+
+    Raises:
+        SuiteError: A name means nothing, or a suite is not well formed.
+        ContractError: There is no such implementation.
+    """
+    selection = select_tests(options)
+    if not selection.tests:
+        print_error(selection.left_out_note or "no test matches")
+        return Exit.NOTHING
+    if selection.left_out_note:
+        print_error(selection.left_out_note)
+
+    runs = make_plan(options, selection.tests).runs
+    tests = dict.fromkeys((run.suite, run.test) for run in runs)
+    lines = [sanitize_line(test_name(suite, test)) for suite, test in tests]
+    count = f"{pluralize(len(tests), 'test')} collected"
+    if len(runs) > len(tests):
+        count += f", {len(runs):,} runs"
+    say((line, "") for line in [*lines, "", count])
+    return Exit.PASSED
+
+
+def duration_lines(runs_and_results: Iterable[tuple[SessionRun, Result]], count: int) -> list[str]:
+    """Return the list of the ``count`` runs that took the most real time, or of all runs if it is 0."""
+    made_runs = [(run, result) for run, result in runs_and_results if result.verdict is not Verdict.NOT_RUN]
+    made_runs.sort(key=lambda run_and_result: run_and_result[1].wall_seconds, reverse=True)
+    if count:
+        made_runs = made_runs[:count]
+    if not made_runs:
+        return []
+
+    lines = ["", f"slowest {pluralize(len(made_runs), 'run')}:"]
+    for run, result in made_runs:
+        lines.append(f"{result.wall_seconds:7.2f} s real {result.lab_seconds:7.1f} s virtual  {run.name}")
+    return lines

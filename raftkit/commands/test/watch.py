@@ -15,7 +15,7 @@ from raftkit.commands.test.pytest_run import preload_modules
 from raftkit.commands.test.selection import Selection, select_tests, suite_path
 from raftkit.commands.test.session import run_session
 from raftkit.contract import locate, shown_name, title_of
-from raftkit.runner.setup.subject import scope_for
+from raftkit.runner.setup.find_test import scope_for
 from raftkit.sessions.batch.saved_files import SavedFiles, WatchedFiles
 from raftkit.sessions.batch.watch import Watch
 from raftkit.sessions.batch.workers.cores_and_signals import interrupt_on_signals

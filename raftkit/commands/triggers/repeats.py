@@ -7,10 +7,9 @@ from dataclasses import replace
 from enum import Enum, auto
 from itertools import islice
 
-from raftkit.commands.shrink.candidate_check import FailureKey, ShrinkTarget
+from raftkit.commands.shrink.candidate_check import FailureKey, ShrinkTarget, TreeRunner
 from raftkit.commands.shrink.search import Candidate
 from raftkit.commands.shrink.suite_tree import Tree, suite_text
-from raftkit.commands.shrink.tree_runner import TreeRunner
 from raftkit.model import Result, Verdict
 from raftkit.model.failure_kinds import Trait, has_trait
 

@@ -17,11 +17,10 @@ from pathlib import Path
 
 import msgspec
 
-from raftkit.commands.shrink.candidate_check import FailureKey, ShrinkTarget, failure_key
+from raftkit.commands.shrink.candidate_check import FailureKey, ShrinkTarget, TreeRunner, failure_key
 from raftkit.commands.shrink.search import Candidate
 from raftkit.commands.shrink.session import sound_for
 from raftkit.commands.shrink.suite_tree import isolate_test
-from raftkit.commands.shrink.tree_runner import TreeRunner
 from raftkit.commands.triggers.repeats import START_EVENTS, Repeats, dearest_repeat
 from raftkit.commands.triggers.search import NeedsSearch
 from raftkit.errors import NoSuchRun, RaftkitError

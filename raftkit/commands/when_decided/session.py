@@ -4,22 +4,22 @@ In a terminal, ``raftkit test`` starts the search by itself if exactly one test 
 the search is short. Ctrl-C or ``-q`` skips it.
 """
 
+from collections.abc import Sequence
 from contextlib import closing, suppress
 from pathlib import Path
 
 import msgspec
 
-from raftkit.commands.when_decided.continuations import Continuations, TooExpensive
-from raftkit.commands.when_decided.key_events import key_events
-from raftkit.commands.when_decided.search import SAMPLE, search
+from raftkit.commands.when_decided.search import SAMPLE, Continuations, TooExpensive, search
 from raftkit.contract import locate
 from raftkit.contract.languages import Ability
 from raftkit.errors import NoSuchRun, RaftkitError
-from raftkit.model import Verdict
-from raftkit.report.failure.decided import DECIDED_FILE, Decided
+from raftkit.model import ExplanationStep, Verdict
+from raftkit.report.failure.decided import DECIDED_FILE, SHARP_LINES, Decided
 from raftkit.report.failure.failure_layout import decided_lines
 from raftkit.report.screen.terminal import Screen, open_screen
 from raftkit.report.timeline import draw_beside
+from raftkit.report.trace_diff import TraceContext, describe_event
 from raftkit.sessions.batch.workers.cores_and_signals import cores
 from raftkit.sessions.saved.history import SavedRun
 from raftkit.sessions.saved.replay import ReplayPlan, plan_replay, replay_suite
@@ -27,10 +27,18 @@ from raftkit.sessions.saved.replay_text import show_replay
 from raftkit.support.exit_codes import Exit
 from raftkit.support.files import AtomicFile
 from raftkit.support.paths import RESULT_FILE
-from raftkit.support.run_names import (
-    run_argument,
+from raftkit.support.run_names import run_argument
+from raftkit.trace import (
+    Disconnected,
+    Event,
+    FaultBegan,
+    RpcDelayed,
+    RpcDropped,
+    RpcDuplicated,
+    ServerCrashed,
+    read_trace,
 )
-from raftkit.trace import read_trace
+from raftkit.trace.servers import ShownRole
 
 UNASKED_SECONDS = 7
 UNASKED_EVENTS = 100_000
@@ -150,3 +158,34 @@ def _keep(folder: Path, decided: Decided) -> str:
     except OSError as error:
         return str(error.strerror)
     return ""
+
+
+# The events that are shown of a stretch of a trace: all of a short one; of a long one its ends, and some between.
+
+MOST_BETWEEN = 5
+_FAULTS = (Disconnected, FaultBegan, ServerCrashed)
+_BAD_LUCK = (RpcDelayed, RpcDropped, RpcDuplicated)
+
+
+def key_events(events: Sequence[Event], first: int, last: int) -> tuple[ExplanationStep, ...]:
+    """Return what happened from one line to another, both included; nothing if they are the same."""
+    if first == last:
+        return ()
+    known = TraceContext()
+    told: dict[int, ExplanationStep] = {}
+    weights: dict[int, int] = {}
+    for line, event in enumerate(events[:last], 1):
+        if line >= first:
+            told[line] = ExplanationStep(text=str(describe_event(event, known)), at_ns=event.at_ns, line=line)
+        changed = known.note(event)
+        stands = changed is not None and known.servers[changed].role in (
+            ShownRole.CANDIDATE,
+            ShownRole.LEADER,
+        )
+        weights[line] = 2 if isinstance(event, _FAULTS) or stands else isinstance(event, _BAD_LUCK)
+    if last - first <= SHARP_LINES:
+        return tuple(told.values())
+    between = sorted((weights[line], line) for line in range(first + 1, last - 1))
+    # The rate becomes high between the last two lines.
+    lines = {first, *(line for _, line in between[-MOST_BETWEEN:]), last - 1, last}
+    return tuple(told[line] for line in sorted(lines))

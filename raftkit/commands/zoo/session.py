@@ -9,23 +9,21 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from raftkit.commands.zoo.columns import COLUMNS, SERVICE_COLUMN, Column, columns_named
-from raftkit.commands.zoo.markdown import page
+from raftkit.commands.zoo.markdown import cell_line, names, page, problem_lines, summary, table
 from raftkit.commands.zoo.matrix import Cell, KillMatrix, read_known
 from raftkit.commands.zoo.mutant_run import MutantRun, guard_of
 from raftkit.commands.zoo.mutants import Mutant, ZooError, read_mutants, with_header
 from raftkit.commands.zoo.run_journal import RunJournal
-from raftkit.commands.zoo.summary import cell_line, names, problem_lines, summary, table
 from raftkit.contract import defines_raft, defines_service
 from raftkit.model import Limits
 from raftkit.report.screen.terminal import Screen, open_screen
 from raftkit.runner.child.client import RunnerClient
-from raftkit.sessions.batch.record.folder_lock import lock_folder
+from raftkit.sessions.batch.record.batch_folder import lock_folder
 from raftkit.sessions.batch.workers.cores_and_signals import cores, interrupt_on_signals
 from raftkit.sessions.batch.workers.pool import LocalPool
 from raftkit.support.exit_codes import Exit
 from raftkit.support.files import AtomicFile
-from raftkit.support.output_files import OutputFile
-from raftkit.support.output_kinds import ZOO_MATRIX, ZOO_PAGE
+from raftkit.support.output_files import ZOO_MATRIX, ZOO_PAGE, OutputFile
 from raftkit.support.paths import impls_dir
 from raftkit.support.text import pluralize
 

@@ -9,9 +9,8 @@ from pathlib import Path
 
 from raftkit.course.editions import EDITIONS, folders_of, is_package
 from raftkit.course.forks import fork_of
-from raftkit.course.go.reader import GoReader
 from raftkit.course.go.syntax import GoFile
-from raftkit.course.go.text import imported_folders, package_files, read_text
+from raftkit.course.go.text import GoReader, imported_folders, package_files, read_text
 
 TESTER_PACKAGES = ("labrpc", "labgob", "tester", "kvtest")
 """The course's packages that a lab's own code may import."""

@@ -8,8 +8,8 @@ import re
 from pathlib import Path
 
 from raftkit.course.forks import fork_of
-from raftkit.course.go.reader import GoReader
 from raftkit.course.go.syntax import find, message_fields
+from raftkit.course.go.text import GoReader
 
 _TEST_OF_PART = {"2A": "InitialElection", "2B": "BasicAgree", "2C": "Figure8", "2D": "SnapshotBasic"}
 """For each part, a test that every edition with this part has."""

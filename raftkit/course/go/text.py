@@ -4,14 +4,16 @@ Wherever a build follows, Go's parser reads the files instead. The patterns expe
 where gofmt puts it. Their repetitions are bounded, so that hostile text cannot make a search slow.
 """
 
+import platform
 import re
-from collections.abc import Iterator, Mapping
+import sys
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass
 from functools import lru_cache
 from os.path import isdir, isfile, normpath
 from pathlib import Path
 
-from raftkit.course.go.constraints import is_built
-from raftkit.course.go.syntax import GoDeclaration, GoField, GoFile, GoToken
+from raftkit.course.go.syntax import GoDeclaration, GoField, GoFile, GoToken, Parse
 
 LARGEST_BYTES = 1 << 20
 """The rest of a longer file is ignored. A finished raft.go has about 30 KB."""
@@ -173,3 +175,78 @@ def statement_at(file: Path, line: int, longest: int = 200) -> str:
 def needs_compiler(text: str) -> bool:
     """Whether a file may have what vet does not check: a directive such as ``//go:embed``, or a missing body."""
     return re.search(r"//go:(?!build)|^func\b[^{\n]*[^{(,\s]\s*?$", text, re.MULTILINE) is not None
+
+
+# Whether Go builds a file, as far as its text tells. A build asks Go; a search for a lab must work without Go.
+
+_LINE = re.compile(r"^\ufeff?[ \t]*//(?:go:build|[ \t]*(\+)build)[ \t]+(.{0,500})", re.MULTILINE)
+# fmt: off
+_SYSTEMS = ("aix", "android", "darwin", "dragonfly", "freebsd", "illumos", "ios", "js", "linux", "netbsd", "openbsd",
+            "plan9", "solaris", "wasip1", "windows")
+_PROCESSORS = ("386", "amd64", "arm", "arm64", "loong64", "mips", "mips64", "ppc64", "ppc64le", "riscv64",
+               "s390x", "wasm")
+# fmt: on
+_PROCESSOR = {"x86_64": "amd64", "aarch64": "arm64"}.get(platform.machine(), platform.machine())
+_SET_BY_GO = re.compile(rf"{sys.platform}|unix|amd64|arm64|gc|go1\.\d+")
+"""The tags that are set. Others, such as ``ignore`` and ``race``, are set only on request."""
+
+
+def is_built(name: str, head: str) -> bool:
+    """Whether a file's name allows it, and the constraint before its package clause: ``//go:build !race && unix``."""
+    *_, system, last = ["", "", *name.partition(".")[0].removesuffix("_test").split("_")[1:]]
+    named = {system, last} if last in _PROCESSORS else {last}
+    if named & {*_SYSTEMS, *_PROCESSORS} - {sys.platform, _PROCESSOR}:
+        return False
+    lines = _LINE.findall(head)
+    # Without that line, Go reads the older form, in which the same is `// +build !race,unix`.
+    old = (" || ".join(line.split()).replace(",", "&&") for _, line in lines)
+    return all(map(_holds, [line for is_old, line in lines if not is_old] or old))
+
+
+def _holds(expression: str) -> bool:
+    while inner := re.search(r"\(([^()]*)\)", expression):
+        expression = expression.replace(inner[0], "gc" if _holds(inner[1]) else "ignore")
+    return any(
+        all(
+            term.count("!") % 2 != bool(_SET_BY_GO.fullmatch(term.strip("! \t\r")))
+            for term in part.split("&&")
+        )
+        for part in expression.split("||")
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class GoReader:
+    """``raftkit.worlds.go.go_reader`` makes one that asks Go's parser."""
+
+    parse: Parse
+    read: Callable[[Path], str] = read_text
+
+    def files(self, paths: Iterable[Path]) -> list[GoFile]:
+        """Read files, whether Go builds them or not."""
+        return self.parse({path: self.read(path) for path in paths})
+
+    def file(self, path: Path) -> GoFile:
+        """Read one."""
+        return self.files([path])[0]
+
+    def package(self, folder: Path) -> list[GoFile]:
+        """Read the files of a package that Go builds, without its tests."""
+        return [file for file in self.files(package_files(folder)) if file.is_built and file.text]
+
+    def test_files(self, folder: Path) -> list[GoFile]:
+        """Read the files with its tests that Go builds."""
+        return [file for file in self.files(source_files(folder, "*_test.go")) if file.is_built]
+
+    def tests(self, folder: Path) -> list[str]:
+        """Return the names of its tests."""
+        return [name for file in self.test_files(folder) for name in file.tests]
+
+    def package_name(self, folder: Path) -> str:
+        """The name that its files give it; without files, that of the course's rule: ``tester`` in ``tester1``."""
+        clauses = (file.clause for file in reversed(GoReader(self.parse).package(folder)))
+        return next((clause.value for clause in clauses if clause), folder.name.rstrip("0123456789"))
+
+
+WITHOUT_GO = GoReader(outlines)
+"""Knows only what it takes to find a lab, and to name its parts."""

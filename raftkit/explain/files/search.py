@@ -22,11 +22,10 @@ from dataclasses import replace
 
 from raftkit.explain.cause import Cause
 from raftkit.explain.failed_run import FailedRun, Variations
-from raftkit.explain.files import causes, losses
+from raftkit.explain.files import causes
 from raftkit.model import MS, Result
 from raftkit.model.failure_kinds import Trait, has_trait
-from raftkit.model.file_changes import NEVER, CrashedFolder, MadeChange
-from raftkit.model.repair import Repair
+from raftkit.model.files import NEVER, CrashedFolder, MadeChange, Repair
 from raftkit.trace import Event, FileSynced, Persisted, RpcReplied, RpcSent, ServerCrashed
 
 MOST_EVENTS = 600_000
@@ -123,7 +122,7 @@ class _Search:
             return None
         whole = Repair(server=crash.server, incarnation=crash.incarnation, restored=NEVER)
         harmless = replace(whole, harmless_from_ns=crash.at_ns)
-        if losses.promise(self._history, crash, made) is None:
+        if causes.promise(self._history, crash, made) is None:
             # Nobody relied on the change, so its loss is a bug only if the state before the update would have done.
             first = self._update_begun(crash, made)
             if not first or self.stays(replace(whole, restored=0, dropped=first)):
@@ -186,7 +185,7 @@ class _Search:
         part = history.events[failed.line - 1]
         if not failed.change.offset or type(part) is not Persisted:
             return None
-        append = losses.next_append(history, server, failed.change.path, part)
+        append = causes.next_append(history, server, failed.change.path, part)
         crashes = [each for each in history.of(server, part, append) if type(each) is ServerCrashed]
         if append is None or not crashes:
             return None
@@ -216,7 +215,7 @@ class _Search:
                 and event.bytes in (0, failed.change.length)
             ):
                 break
-            if losses.is_binding(self._history, event):
+            if causes.is_binding(self._history, event):
                 return event
         return None
 
@@ -224,7 +223,7 @@ class _Search:
         """Whether a crash has done more than an earlier end of the process would have done."""
         harmed = [each for each in crash.files.changes if each.line in crash.left]
         return bool(harmed) and (
-            losses.promise(self._history, crash, harmed[0]) is not None or _is_disorderly(crash, harmed[0])
+            causes.promise(self._history, crash, harmed[0]) is not None or _is_disorderly(crash, harmed[0])
         )
 
     def _update_begun(self, crash: CrashedFolder, made: MadeChange) -> int:
@@ -237,18 +236,18 @@ class _Search:
             return made.line
         unsent, last_sync = self._unsent_before(crash, made), self._line_of_last_sync(crash)
         update = [
-            each for each in unsent if losses.is_same_file(each.change, made.change) and each.line > last_sync
+            each for each in unsent if causes.is_same_file(each.change, made.change) and each.line > last_sync
         ]
         if not update and self._is_about(crash.server):
-            update = [each for each in unsent if losses.destroys(each.change)]
+            update = [each for each in unsent if causes.destroys(each.change)]
         return update[0].line if update else 0
 
     def _unsent_before(self, crash: CrashedFolder, made: MadeChange) -> list[MadeChange]:
         """Return the changes before this one since the server's last message. For a cut-off one, only of its update."""
         earlier = (each for each in crash.files.changes if each.line < made.line)
-        unsent = [each for each in earlier if losses.promise(self._history, crash, each) is None]
+        unsent = [each for each in earlier if causes.promise(self._history, crash, each) is None]
         is_cut_off = made.line > crash.files.line
-        return losses.interrupted_update(self._history, crash, made, unsent) if is_cut_off else unsent
+        return causes.interrupted_update(self._history, crash, made, unsent) if is_cut_off else unsent
 
     def _line_of_last_sync(self, crash: CrashedFolder) -> int:
         """Return the line at which a server last synced any file before a crash; 0 if it never did."""

@@ -21,7 +21,7 @@ from raftkit.trace import (
     Started,
 )
 from raftkit.trace.calls import Call
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 FOREIGN_SNAPSHOT = "foreign_snapshot"
 _Given = Applied | SnapshotApplied | Restored

@@ -21,7 +21,7 @@ from raftkit.model.paper_rules import FOLLOWER_COMMIT
 from raftkit.trace import Applied, Event, RpcDelivered, RpcSent, ServerCreated
 from raftkit.trace.calls import Call
 from raftkit.trace.causality import server_of
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 
 class _Commit(NamedTuple):

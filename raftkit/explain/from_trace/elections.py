@@ -8,16 +8,16 @@ from typing import NamedTuple
 
 from raftkit.explain.cause import MANY, Cause, FailureContext, no_event, no_request, who
 from raftkit.explain.from_trace._calls import last_answers
-from raftkit.explain.from_trace.candidacies import (
+from raftkit.explain.from_trace.terms import old_term_accepted
+from raftkit.explain.from_trace.timers import (
     TOO_LONG_NS,
     Candidacy,
     candidacies,
     find_long_pause,
     recent_candidacies,
     recent_since,
+    timer_restarted_by_old_leader,
 )
-from raftkit.explain.from_trace.terms import old_term_accepted
-from raftkit.explain.from_trace.timers import timer_restarted_by_old_leader
 from raftkit.explain.from_trace.votes import claims_to_lead
 from raftkit.invariants.texts import log_text
 from raftkit.model import MS, SECOND, seconds
@@ -26,8 +26,8 @@ from raftkit.support.text import listed
 from raftkit.trace import Event, ServerCrashed
 from raftkit.trace.calls import Call, Handling
 from raftkit.trace.causality import server_of
+from raftkit.trace.history import RunHistory
 from raftkit.trace.known_log import KnownEntry, KnownLog, follow_log
-from raftkit.trace.run_history import RunHistory
 
 TRYING_NS = 10 * SECOND
 """How long the tester offers a command to all servers."""

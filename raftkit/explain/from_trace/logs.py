@@ -23,8 +23,8 @@ from raftkit.trace import (
 )
 from raftkit.trace.calls import Handling
 from raftkit.trace.causality import past, server_of
+from raftkit.trace.history import RunHistory
 from raftkit.trace.known_log import KnownEntry, KnownLog, follow_log, log_before
-from raftkit.trace.run_history import RunHistory
 
 AN_ENTRY_BYTES = 8
 """A saved state that has shrunk by less may have lost no entry, but a vote."""

@@ -11,8 +11,8 @@ from raftkit.model import MS, SECOND, Configuration
 from raftkit.model.paper_rules import AVAILABLE_MEMBERS, COMMIT
 from raftkit.trace import Event, MembersRead, Started
 from raftkit.trace.calls import Call, Handling
+from raftkit.trace.history import RunHistory
 from raftkit.trace.messages import field
-from raftkit.trace.run_history import RunHistory
 
 LATELY_NS = 3 * SECOND
 """A standstill is explained by what servers have done, or not done, for so long."""

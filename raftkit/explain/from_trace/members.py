@@ -19,7 +19,7 @@ from raftkit.trace import (
     SnapshotTaken,
 )
 from raftkit.trace.causality import server_of
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 _WRONG_CHANGES = {
     "ChangeWhileOpen": ("change_while_open", "while the change at index {before} was not committed"),

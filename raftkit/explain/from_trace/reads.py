@@ -36,8 +36,8 @@ from raftkit.trace import (
     TransferAsked,
 )
 from raftkit.trace.calls import Call
+from raftkit.trace.history import RunHistory
 from raftkit.trace.messages import key_of
-from raftkit.trace.run_history import RunHistory
 
 SOON_NS = 200 * MS
 """More than a heartbeat takes, and less than an election timeout."""

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from raftkit.explain.cause import MANY, Absence, Cause, FailureContext, at
 from raftkit.explain.from_trace.logs import contradicted_exchange
-from raftkit.explain.moments._traffic import load_text, streams
+from raftkit.explain.moments._standstill import load_text, streams
 from raftkit.explain.wording import outcome_text
 from raftkit.model import SECOND
 from raftkit.model.paper_rules import AFTER_A_SNAPSHOT, GO_BACK
@@ -24,8 +24,8 @@ from raftkit.trace import (
     SnapshotTaken,
 )
 from raftkit.trace.calls import Call, Handling
+from raftkit.trace.history import RunHistory
 from raftkit.trace.messages import places_to_retry
-from raftkit.trace.run_history import RunHistory
 
 WINDOW_NS = 5 * SECOND
 """How far back from the end one looks."""

@@ -15,7 +15,7 @@ from raftkit.model.paper_rules import COMMIT
 from raftkit.support.text import short_repr
 from raftkit.trace import Applied, Event, RpcDelivered, RpcSent, SnapshotApplied, Started
 from raftkit.trace.calls import Call
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 APPLY_PATIENCE_NS = 100 * MS
 """A server has had enough time to apply an entry so long after it knew that the entry is committed."""

@@ -8,7 +8,7 @@ from raftkit.explain.from_trace._calls import reaches
 from raftkit.explain.wording import name_of
 from raftkit.trace import Applied, Event, Persisted, Restored, SaveFailed, SnapshotApplied, SnapshotTaken
 from raftkit.trace.calls import Handling
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 from raftkit.trace.servers import TermEvidence
 
 _ACKNOWLEDGE = "acknowledge an entry only after appending and persisting it"

@@ -3,13 +3,13 @@
 from collections.abc import Iterator
 
 from raftkit.explain.cause import MANY, Cause, FailureContext, Suspect, at, who, with_suspects
-from raftkit.explain.last_wait import LastWait, is_timeout
+from raftkit.explain.standstill import LastWait, is_timeout
 from raftkit.model import remedies
 from raftkit.model.paper_rules import TERMS
 from raftkit.trace import Event
 from raftkit.trace.calls import Call, Handling
 from raftkit.trace.causality import server_of
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 from raftkit.trace.servers import TermEvidence
 
 MOST_ALREADY_MADE = 2 * MANY - 1

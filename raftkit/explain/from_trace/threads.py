@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from textwrap import indent
 
 from raftkit.explain.cause import Cause, FailureContext, at, no_event, who
-from raftkit.explain.last_wait import LastWait
+from raftkit.explain.standstill import LastWait
 from raftkit.model import SECOND, Failure, remedies, seconds
 from raftkit.model.paper_rules import RELEASE
 from raftkit.trace import (
@@ -15,7 +15,7 @@ from raftkit.trace import (
     ServerCrashed,
 )
 from raftkit.trace.causality import server_of
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 LONG_NS = SECOND
 """A lock that is held so long over calls stops a server."""

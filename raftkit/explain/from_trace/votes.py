@@ -20,8 +20,8 @@ from raftkit.model.paper_rules import TERMS
 from raftkit.trace import Event, Persisted, StateRead
 from raftkit.trace.calls import Call
 from raftkit.trace.causality import server_of
+from raftkit.trace.history import RunHistory
 from raftkit.trace.messages import key_of
-from raftkit.trace.run_history import RunHistory
 
 
 class _Vote(NamedTuple):

@@ -15,24 +15,21 @@ from dataclasses import replace
 from raftkit.explain.by_kind import NO_CAUSE
 from raftkit.explain.cause import Cause, Grounds, Hint
 from raftkit.explain.from_trace.threads import CHECK_REPLY, is_about_none
-from raftkit.explain.instrumented.blame import Violations, violations
+from raftkit.explain.instrumented.blame import StepProof, Violations, grounds_of, violations
 from raftkit.explain.instrumented.chain import Chains
-from raftkit.explain.instrumented.deposed_leader import request_of_two_terms
 from raftkit.explain.instrumented.facts import field_facts
 from raftkit.explain.instrumented.inputs import wrong_input
 from raftkit.explain.instrumented.lines import Origin, origin_of
 from raftkit.explain.instrumented.missing_await import find_leading_to, missing_awaits
-from raftkit.explain.instrumented.own_step import own_step
-from raftkit.explain.instrumented.proof import StepProof, grounds_of
+from raftkit.explain.instrumented.own_step import own_step, request_of_two_terms
 from raftkit.explain.instrumented.snapshot_sender import with_remedy
 from raftkit.explain.instrumented.stale import find_stale_read, with_stale_read
 from raftkit.explain.instrumented.step_story import marks_of_call, story_of_step
-from raftkit.explain.instrumented.stubs import find_stub, next_to_do, to_do_in
-from raftkit.explain.instrumented.unwritten import unwritten_function
+from raftkit.explain.instrumented.stubs import find_stub, next_to_do, to_do_in, unwritten_function
 from raftkit.explain.unwritten import NO_INSTALL, unmet_requirements
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import TraceMark, Write
-from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.recording.log import Field
 from raftkit.invariants.rules.applying import refused_snapshot
 from raftkit.invariants.violation import Omitted, Taken, Violation
 from raftkit.invariants.violation_kinds import Inputs, ViolationKind

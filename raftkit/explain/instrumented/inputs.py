@@ -13,9 +13,8 @@ from raftkit.explain.instrumented.lines import Origin, origin_of
 from raftkit.invariants.recording.execution import Execution
 from raftkit.invariants.recording.history import History, Reply
 from raftkit.invariants.recording.incarnation import Place, TraceMark, Write, Writes
-from raftkit.invariants.recording.log import Log
+from raftkit.invariants.recording.log import LEADER, Field, Log, State
 from raftkit.invariants.recording.program import mentions
-from raftkit.invariants.recording.variables import LEADER, Field, State
 from raftkit.invariants.rules.commits import too_few_copies
 from raftkit.invariants.rules.elections import COUNT_OF_VOTES
 from raftkit.invariants.rules.matches import match_too_high

@@ -9,16 +9,17 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from raftkit.explain.from_trace.applying import FOREIGN_SNAPSHOT
-from raftkit.explain.instrumented.lines.log_start import find_half_move
+from raftkit.explain.instrumented.lines.related_statements import find_half_move
 from raftkit.explain.unwritten import NO_ENTRIES
 from raftkit.invariants.recording.execution import Execution
 from raftkit.invariants.recording.history import History
-from raftkit.invariants.recording.incarnation import END, Life, Place
-from raftkit.invariants.recording.variables import CANDIDATE, LEADER, Field, State
-from raftkit.invariants.rules.requests import ENTRIES, PREV_TERM
-from raftkit.invariants.violation import Flaw, Omitted, Taken
+from raftkit.invariants.recording.incarnation import END, Life, Place, TraceMark
+from raftkit.invariants.recording.log import CANDIDATE, LEADER, Field, State
+from raftkit.invariants.rules.requests import ENTRIES, PREV_TERM, TERM
+from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
+from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.invariants.witnesses.contradictions import find_contradiction
-from raftkit.model import Explanation, Failure
+from raftkit.model import BugPattern, Explanation, Failure, remedies
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
 from raftkit.model.stack_text import first_stack
@@ -227,3 +228,23 @@ def _stopped(history: History, life: Life, failure: Failure) -> Taken | None:
     if place is None or place.stack[:1] != stack[:1]:  # the process has ended before it could tell
         place = Place(life, -1, END, life.end_ns, len(history.events), stack)
     return Taken(place, flaw=Flaw.CRASH, lines=tuple(frames))
+
+
+def request_of_two_terms(violation: Violation, read_at: int) -> Violation | None:
+    """Blame the term of a request instead of its wrong field, if that field was read in an earlier term.
+
+    The field was right then. A leader that was deposed and elected again has put its new term on an old request.
+    """
+    step, place = violation.step, violation.step.place
+    if violation.kind is not ViolationKind.WRONG_REQUEST or not isinstance(step, Taken) or step.value == TERM:
+        return None
+    call, term = place.sent if isinstance(place, TraceMark) else None, place.life.state_at(read_at).term
+    if call is None or call.is_vote_request or not term or term >= call.term:
+        return None
+    return replace(
+        violation,
+        text=f"{violation.text}. It had read that field in term {term}",
+        step=Taken(place, TERM),
+        advice=remedies.BUILD_AS_LEADER,
+        pattern=BugPattern.DEPOSED_LEADER_SENDS,
+    )

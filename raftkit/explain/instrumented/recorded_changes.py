@@ -3,6 +3,8 @@
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
+from msgspec import structs
+
 from raftkit.explain.instrumented.field_changes import (
     MOST_CHANGES,
     MOST_FIELD_NAMES,
@@ -10,6 +12,8 @@ from raftkit.explain.instrumented.field_changes import (
     FieldChange,
     FieldChanges,
     FieldHistory,
+    ServerState,
+    cut_off,
 )
 from raftkit.invariants.recording.field_values import (
     LONGEST_TEXT,
@@ -18,6 +22,8 @@ from raftkit.invariants.recording.field_values import (
     field_writes,
     line_of_write,
 )
+from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.log import LEADER, OTHER_ROLE, State
 from raftkit.invariants.recording.records import Recording, Site, Turn
 from raftkit.support.text import shorten
 from raftkit.trace import Event, ServerCrashed
@@ -105,3 +111,38 @@ def fair_share(counts: Iterable[int]) -> int:
 def _new_text(write: FieldWrite) -> str:
     """A deadline also says how far ahead it lay: ``t=1.350s (now + 350ms)``."""
     return f"{write.text} ({field_text(write.value)})" if write.ahead_ns else write.text
+
+
+def states_of(history: History) -> list[ServerState]:
+    """Return the last state of each server before each line of the trace."""
+    states: dict[tuple[int, int], ServerState] = {}
+    for life in history.lives if history.layout.paths else ():
+        if born := life.born:
+            for place, state in [
+                (born, life.first),
+                *((each.writes[-1], each.after) for each in life.changes),
+            ]:
+                line = max(place.line, born.line)
+                states[line, life.server] = _shown(ServerState(life.server, line, place.at_ns), state)
+    ordered = [states[key] for key in sorted(states)]
+    return ordered if history.recording.is_complete else cut_off(ordered)
+
+
+def _shown(moment: ServerState, state: State) -> ServerState:
+    """Fill a server's variables into a record for the log view. Next and match indexes are kept only for a leader."""
+    leads = state.role == LEADER
+    shown = structs.replace(
+        moment,
+        term=state.term,
+        vote=state.vote,
+        role=None if state.role == OTHER_ROLE else state.role,
+        commit_index=state.commit,
+        last_applied=state.applied,
+        next_index=state.next if leads else None,
+        match_index=state.match if leads else None,
+    )
+    if (log := state.log) is None:
+        return shown
+    starts = [log.base, *(last for last, _ in log.runs)]
+    counts = tuple((term, last - start) for start, (last, term) in zip(starts, log.runs, strict=False))
+    return structs.replace(shown, snapshot_index=log.base, snapshot_term=log.term_at(log.base), log=counts)

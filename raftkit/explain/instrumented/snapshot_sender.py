@@ -10,8 +10,8 @@ from raftkit.explain.instrumented.lines.flow import Flow
 from raftkit.invariants.recording.execution import Execution
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Life, Place, TraceMark, Write
+from raftkit.invariants.recording.log import Field
 from raftkit.invariants.recording.records import Waiting
-from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
 from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import BugPattern, remedies

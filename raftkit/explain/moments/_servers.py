@@ -24,7 +24,7 @@ from raftkit.trace import (
     TimeoutDrawn,
 )
 from raftkit.trace.causality import server_of
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 MOST = 8
 """So many of a server's last moments are told."""

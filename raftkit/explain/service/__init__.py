@@ -1,6 +1,6 @@
 """Explains the failure of a key/value service. It follows one call of a clerk, or else one server's service.
 
-Its rows are laid out in ``raftkit/report/failure/service_rows.py``. For ``gotest``,
+Its rows are laid out in ``raftkit/report/failure/rows.py``. For ``gotest``,
 ``raftkit/runner/gotest/tracing/services.py`` finds the call that has failed.
 """
 
@@ -11,7 +11,6 @@ from raftkit.explain.by_kind import NO_CAUSE, find_cause
 from raftkit.explain.cause import Cause, FailureContext, Grounds, at
 from raftkit.explain.from_trace.threads import CHECK_REPLY, is_about_none, misuse
 from raftkit.explain.moments._servers import is_told, step_of
-from raftkit.explain.service._calls import deciding_request, describe_call
 from raftkit.explain.service._operations import (
     KEY_CALLS,
     LONG_NS,
@@ -21,8 +20,7 @@ from raftkit.explain.service._operations import (
 )
 from raftkit.explain.service._pace import pace
 from raftkit.explain.service._sizes import saved_bytes, snapshots_too_large, state_too_large
-from raftkit.explain.service._threads import threads_of_call
-from raftkit.explain.service._waiting import stuck_call
+from raftkit.explain.service._waiting import deciding_request, describe_call, stuck_call, threads_of_call
 from raftkit.explain.service._wrong_answers import OF_ONE_WRITE, wrong_answer
 from raftkit.explain.value_text import format_value
 from raftkit.model import MS, ExplanationStep, Layer, machine_name
@@ -39,7 +37,7 @@ from raftkit.trace import (
     SnapshotTaken,
     Started,
 )
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 __all__ = [
     "BEYOND_RAFT",

@@ -32,8 +32,8 @@ from raftkit.trace import (
     SnapshotApplied,
     Started,
 )
+from raftkit.trace.history import RunHistory
 from raftkit.trace.messages import SERVICE_PREFIX
-from raftkit.trace.run_history import RunHistory
 
 KEY_CALLS = ("get", "put", "append")
 CONTROLLER_CALLS = ("InitConfig", "InitController", "ChangeConfigTo")

@@ -10,7 +10,7 @@ from raftkit.explain.service._operations import ClerkOperation
 from raftkit.model import SLOW_CALLS
 from raftkit.support.text import pluralize
 from raftkit.trace import Applied, RpcSent, Started
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 
 def pace(history: RunHistory, operations: Sequence[ClerkOperation]) -> Cause:

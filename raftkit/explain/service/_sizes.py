@@ -7,7 +7,7 @@ from raftkit.explain.cause import Cause, at, listed_servers
 from raftkit.explain.service._operations import reached
 from raftkit.model import SAVED_SIZES
 from raftkit.trace import Persisted, ServerCreated, SnapshotTaken
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 
 class SavedBytes(NamedTuple):

@@ -11,16 +11,14 @@ same for a Raft and a service, in Go and in Python. An instrumented run also kno
 threads have ended. With only stacks, the source tells which locks a thread must hold.
 
 ``raftkit/explain/instrumented/stuck.py`` says which threads of a Raft are stuck, and
-``raftkit/report/failure/wait_rows.py`` lays out the row.
+``raftkit/report/failure/rows.py`` lays out the row.
 
 A channel is followed through local variables, as in ``ch := kv.waiters[index]``, and through the arguments of one
 call. A loop that waits for its own requests is stuck, such as a ticker that collects votes from a channel for more
 than a second. It is shown if the run proves no violation.
 """
 
-from raftkit.explain.waits._chain import Thread, WaitGraph
-from raftkit.explain.waits._source import FileLine, Source
-from raftkit.explain.waits._stacks import with_chains
-from raftkit.explain.waits._statements import Blocking
+from raftkit.explain.waits._chain import Thread, WaitGraph, with_chains
+from raftkit.explain.waits._source import Blocking, FileLine, Source
 
 __all__ = ["Blocking", "FileLine", "Source", "Thread", "WaitGraph", "with_chains"]

@@ -2,17 +2,166 @@
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from enum import Enum
 from functools import cached_property
+from pathlib import PurePath
 from typing import NamedTuple
 
-from raftkit.course.syntax_tree import FileOutline, Form, SyntaxNode
-from raftkit.explain.waits._aliases import Aliases
-from raftkit.explain.waits._statements import WOKEN_BY, Blocking, SyncOperation, operations_in
-from raftkit.invariants.recording.outline import Outline, effective_call, passed
-from raftkit.invariants.recording.program import LONGEST_LINE
+from raftkit.course.syntax_tree import NO_SYNTAX, FileOutline, Form, SyntaxNode
+from raftkit.invariants.recording.program import LONGEST_LINE, Outline, effective_call, passed
 
 MOST_CALLS = 100
 """Of one function. A helper that sends on a channel has a dozen."""
+
+# Finds the field for which a local variable stands, so that both ends of a channel get the same name.
+#
+# ``ch`` is ``waiters[]`` after ``ch := kv.waiters[index]``, after ``kv.waiters[index] = ch``, and after
+# ``ch := kv.waiter(index)`` if that function returns an element of this table.
+
+MOST_COPIES = 4
+"""On the way from a variable to its field. The way through a helper with a variable of its own has three."""
+_RESULT = "return"
+_LOOKUPS = ("get", "pop", "setdefault")
+
+
+class Holder(NamedTuple):
+    """A variable or the result of a function; or a field, which has no ``function``.
+
+    Its ``name`` is ``wake`` for ``rf.wake``, and ``wake[]`` for ``r.wake[peer]``: functions differ in the other parts.
+    """
+
+    package: str
+    function: str
+    name: str
+
+    @property
+    def element(self) -> "Holder":
+        return self._replace(name=f"{self.name.removesuffix('[]')}[]")
+
+
+class Aliases:
+    """Which holders an implementation's statements give the same value."""
+
+    def __init__(self, outline: Outline) -> None:
+        self._same: dict[Holder, set[Holder]] = defaultdict(set)
+        for file, function, statement in outline.statements:
+            scope = Holder(str(PurePath(file).parent), function, _RESULT)
+            if statement.form is Form.RETURN:
+                self._same[scope].update(filter(None, [_holder(statement.first, scope)]))
+            for left, right in statement.assigned():
+                target, source = _holder(left, scope), _holder(right, scope)
+                if not (target and source):
+                    continue
+                if target.function:
+                    self._same[target].add(source.element if statement.form is Form.RANGE else source)
+                elif source.name != _RESULT:  # each call of `make` gives another channel
+                    self._same[source].add(target)
+
+    def holder_of(self, subject: SyntaxNode, file: str, function: str) -> Holder:
+        """Return the one field that an expression stands for; or its variable, if there are none or several."""
+        scope = Holder(str(PurePath(file).parent), function, "")
+        own = _holder(subject, scope) or scope._replace(function="")
+        reached = {own}
+        for _ in range(MOST_COPIES):
+            reached |= {other for each in reached if each.function for other in self._same.get(each, ())}
+        fields = [each for each in reached if not each.function]
+        return fields[0] if len(fields) == 1 else own
+
+
+def _holder(node: SyntaxNode, scope: Holder) -> Holder | None:
+    """Return what holds the value of an expression in the package and the function of ``scope``."""
+    if node.method in _LOOKUPS and node.arguments:
+        table = _holder(node.owner, scope)
+        return table.element if table else None
+    if node.callee:
+        return Holder(scope.package, node.callee, _RESULT)
+    if not node.is_path:
+        return None
+    container = node.container
+    whole = Holder(scope.package, scope.function if container.form is Form.VARIABLE else "", container.key)
+    return whole if container is node else whole.element
+
+
+class Blocking(Enum):
+    """A way in which threads wait for each other.
+
+    Attributes:
+        state: How a list of threads calls it.
+        waiting: What a thread does that is stuck in it.
+        waking: What a thread does that could end such a wait.
+    """
+
+    def __init__(self, state: str, waiting: str, waking: str) -> None:
+        self.state, self.waiting, self.waking = state, waiting, waking
+
+    LOCK = "lock", "waits for {}", "holds {}"
+    SEND = "send", "waits to send on {}", "should read {}"
+    RECEIVE = "receive", "waits to read {}", "sends on {}"
+    WAIT = "wait", "waits on {}", "signals {}"
+    SIGNAL = "running", "is", ""
+    CALL = "in an RPC", "waits for a reply", "handles that request"
+    SLEEP = "sleep", "sleeps", ""
+
+
+WOKEN_BY = {Blocking.SEND: Blocking.RECEIVE, Blocking.RECEIVE: Blocking.SEND, Blocking.WAIT: Blocking.SIGNAL}
+
+_METHODS = {
+    method: kind
+    for kind, methods in {
+        Blocking.LOCK: ("Lock", "RLock", "acquire"),
+        Blocking.SEND: ("put", "put_nowait", "put_async"),
+        Blocking.RECEIVE: ("get", "get_nowait", "get_async"),
+        Blocking.WAIT: ("Wait", "wait", "wait_for"),
+        Blocking.SIGNAL: ("Signal", "Broadcast", "Done", "notify", "notify_all", "set"),
+        Blocking.CALL: ("Call", "call", "call_async"),
+    }.items()
+    for method in methods
+}
+"""Those of Go's ``sync``, of Python's ``threading``, ``queue`` and ``asyncio``, and of the lab's contract."""
+
+
+class SyncOperation(NamedTuple):
+    """Such as a send on ``rf.wake``. ``subject`` is the lock, the channel or the condition."""
+
+    kind: Blocking
+    subject: SyntaxNode = NO_SYNTAX
+
+    @property
+    def name(self) -> str:
+        """Its subject, as the source has it. A thread that was woken in ``cond.Wait()`` waits for an unnamed lock."""
+        return str(self.subject) or "the lock"
+
+
+def operations_in(statement: SyntaxNode) -> list[SyncOperation]:
+    """Return the operations of a statement, without those of its body, in the order of ``Blocking``."""
+    found = [operation for node in statement.walk() for operation in _operations_of(node)]
+    return sorted(found, key=lambda each: list(Blocking).index(each.kind))
+
+
+def _operations_of(node: SyntaxNode) -> list[SyncOperation]:
+    if node.callee in ("Sleep", "sleep"):
+        return [SyncOperation(Blocking.SLEEP)]
+    kind, subjects = _kind_and_subjects(node)
+    if kind is Blocking.CALL:
+        return [SyncOperation(kind)]
+    # The result of a call, as in `<-time.After(d)` or `with open(file)`, is nothing that another thread could name.
+    return [SyncOperation(kind, each) for each in subjects if kind and each.is_path]
+
+
+def _kind_and_subjects(node: SyntaxNode) -> tuple[Blocking | None, tuple[SyntaxNode, ...]]:
+    if node.form is Form.WITH:
+        return Blocking.LOCK, node.parts
+    if node.form is Form.SEND:
+        return Blocking.SEND, (node.first,)
+    if node.form is Form.OPERATOR and node.name == "<-":
+        return Blocking.RECEIVE, (node.first,)
+    if node.form is Form.RANGE and node.name == "range" and len(node.parts) <= 2:
+        return Blocking.RECEIVE, (node.last,)  # a channel gives one value at a time, and no key
+    kind = _METHODS.get(node.method)
+    has_positional = any(each.form is not Form.PAIR for each in node.arguments)
+    is_namesake = node.method in ("get", "set") and has_positional  # `table.get(key)`, `cell.set(value)`
+    is_of_asyncio = node.owner.key == "asyncio"  # what `asyncio.wait_for` waits for is its argument
+    return (None, ()) if is_namesake or is_of_asyncio else (kind, (node.owner,))
 
 
 class FileLine(NamedTuple):

@@ -4,13 +4,15 @@ An event has two lengths. ``event_text`` is the whole line: ``S1 applies 200 at 
 server's own column or track, where room is short and the subject is known: ``applies 3: 200``. ``sentence_of`` gives
 the parts of a sentence, for those who compare two events. Every text is one line that is safe to print.
 
-A new kind of event also needs its topic in ``raftkit/report/log_view/step_lines.py``, and its lane in
+A new kind of event also needs its topic in ``raftkit/report/log_view/events_to_lines.py``, and its lane in
 ``raftkit/report/timeline/page/events.js``.
 """
 
-from raftkit.explain.wording._brief_calls import brief_reply, brief_request, duplicate_mark
 from raftkit.explain.wording._calls import (
+    brief_reply,
+    brief_request,
     candidate_log_text,
+    duplicate_mark,
     duplicate_text,
     name_of,
     outcome_text,

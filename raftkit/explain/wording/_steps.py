@@ -4,8 +4,7 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from raftkit.course.names import rename_tests, shown_part
-from raftkit.explain.file_text import change_text, loss_text, path_text
-from raftkit.explain.value_text import format_value, pairs
+from raftkit.explain.value_text import change_text, format_value, loss_text, pairs, path_text
 from raftkit.explain.wording._sentence import Sentence, safe
 from raftkit.linearizability import without_padding
 from raftkit.model import MS, NEEDS

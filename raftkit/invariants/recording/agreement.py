@@ -4,8 +4,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from raftkit.invariants.recording.log import Log
-from raftkit.invariants.recording.variables import CANDIDATE, FOLLOWER, LEADER
+from raftkit.invariants.recording.log import CANDIDATE, FOLLOWER, LEADER, Log
 from raftkit.trace import Applied, Event, RpcReplied, RpcSent, ServerCreated, Started, StateRead
 from raftkit.trace.calls import PaperCall
 

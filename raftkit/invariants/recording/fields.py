@@ -28,14 +28,15 @@ from raftkit.invariants.recording.agreement import (
     vote_agrees,
     vote_shown,
 )
-from raftkit.invariants.recording.log import Entries
-from raftkit.invariants.recording.numbering import LogPositions, after_a_snapshot
-from raftkit.invariants.recording.variables import (
+from raftkit.invariants.recording.log import (
     LEADER,
     NOBODY,
     OTHER_ROLE,
+    Entries,
     Field,
+    LogPositions,
     State,
+    after_a_snapshot,
     role_named,
 )
 from raftkit.trace import Applied, RpcReplied, ServerCreated, Started, StateRead

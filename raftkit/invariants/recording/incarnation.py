@@ -7,9 +7,8 @@ from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import Any
 
-from raftkit.invariants.recording.log import Entries
+from raftkit.invariants.recording.log import OF_THE_LOG, Entries, Field, State
 from raftkit.invariants.recording.records import Turn
-from raftkit.invariants.recording.variables import OF_THE_LOG, Field, State
 from raftkit.model import seconds
 from raftkit.trace import Event, Persisted, RpcAnswered, RpcDelivered, RpcFailed, RpcReplied, RpcSent
 from raftkit.trace.calls import PaperCall

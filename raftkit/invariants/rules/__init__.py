@@ -15,7 +15,7 @@ That is all for a rule whose certainty is ``HINT``, which only explains failures
    ``WRONG`` in ``tests/invariants/test_sentences.py``.
 4. Run ``make schema``, which writes those rows into the manual.
 5. If it is about a log, a save or who leads, list its kind in ``raftkit/invariants/witnesses/__init__.py``. If it
-   rests on what a reply means, list it in ``raftkit/invariants/objections.py``.
+   rests on what a reply means, list it in ``raftkit/invariants/rule.py``.
 6. Add each safe design that looks similar to ``SAFE`` in ``tests/invariants/test_safe_designs.py``.
 
 ``pytest tests/invariants tests/explain/instrumented/test_violation_kinds.py`` says which of steps 2 to 4 is missing. A
@@ -31,11 +31,9 @@ from raftkit.invariants.rules import (
     applying,
     commits,
     elections,
-    kept_votes,
     logs,
     matches,
     requests,
-    saved_snapshots,
     saving,
     snapshots,
     terms,
@@ -45,9 +43,9 @@ from raftkit.invariants.rules import (
 
 _PRECEDENCE = (
     saving.lost_at_restart,
-    saved_snapshots.lost_snapshots,
-    saved_snapshots.saved_before_cut,
-    saved_snapshots.torn_saves,
+    snapshots.lost_snapshots,
+    snapshots.saved_before_cut,
+    snapshots.torn_saves,
     snapshots.tails_behind_snapshots,
     snapshots.wrong_compactions,
     tester.indexes_in_snapshots,
@@ -61,7 +59,7 @@ _PRECEDENCE = (
     elections.unelected_leaders,
     votes.wrong_votes,
     votes.forgotten_votes,
-    kept_votes.cleared_votes,
+    votes.cleared_votes,
     tester.wrong_answer,
     answers.wrong_successes,
     terms.terms_in_requests,

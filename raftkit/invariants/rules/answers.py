@@ -3,8 +3,7 @@
 from collections.abc import Iterator
 
 from raftkit.invariants.recording.history import APPEND, History, Reply
-from raftkit.invariants.recording.log import Log
-from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.recording.log import Field, Log
 from raftkit.invariants.rule import rule
 from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
 from raftkit.invariants.violation_kinds import LOGS, ViolationKind

@@ -8,8 +8,8 @@ from itertools import pairwise
 from raftkit.invariants.recording.execution import Execution
 from raftkit.invariants.recording.history import SNAPSHOT, History
 from raftkit.invariants.recording.incarnation import END, Life, Place, TraceMark, Write, Writes
+from raftkit.invariants.recording.log import Field
 from raftkit.invariants.recording.program import Program, mentions
-from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.rule import Certainty, RunSort, rule
 from raftkit.invariants.texts import skipped_no_op_text
 from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation

@@ -6,8 +6,7 @@ from typing import NamedTuple
 
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Life, Write
-from raftkit.invariants.recording.log import Log
-from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.recording.log import Field, Log
 from raftkit.invariants.rule import rule
 from raftkit.invariants.rules.matches import OLD_REPLY
 from raftkit.invariants.rules.snapshots import request_with_snapshot

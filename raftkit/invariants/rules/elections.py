@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Life, Place, TraceMark, Write, Writes
-from raftkit.invariants.recording.variables import CANDIDATE, LEADER, NOBODY, OTHER_ROLE, Field
+from raftkit.invariants.recording.log import CANDIDATE, LEADER, NOBODY, OTHER_ROLE, Field
 from raftkit.invariants.rule import RunSort, rule
 from raftkit.invariants.rules.requests import TERM
 from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation, servers_text

@@ -6,8 +6,7 @@ from itertools import pairwise
 
 from raftkit.invariants.recording.history import MOST_ENTRIES, History, cut_without_new_start
 from raftkit.invariants.recording.incarnation import TraceMark, Write, Writes
-from raftkit.invariants.recording.log import Log
-from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.recording.log import Field, Log
 from raftkit.invariants.rule import rule
 from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
 from raftkit.invariants.violation_kinds import ViolationKind

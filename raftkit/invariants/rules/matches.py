@@ -7,8 +7,8 @@ from raftkit.course.syntax_tree import Form
 from raftkit.invariants.recording.data_flow import setters
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Life, Place, TraceMark, Write, Writes
+from raftkit.invariants.recording.log import Field, State
 from raftkit.invariants.recording.records import Changed, Site
-from raftkit.invariants.recording.variables import Field, State
 from raftkit.invariants.rule import Certainty, rule
 from raftkit.invariants.rules.elections import last_promotion
 from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation

@@ -7,9 +7,8 @@ from typing import NamedTuple
 from raftkit.invariants.harm import SAFETY
 from raftkit.invariants.recording.history import APPEND, SNAPSHOT, VOTE, History, Reply
 from raftkit.invariants.recording.incarnation import TraceMark
-from raftkit.invariants.recording.log import Entries, Log
+from raftkit.invariants.recording.log import CANDIDATE, FOLLOWER, NOBODY, Entries, Field, Log, State
 from raftkit.invariants.recording.program import mentions
-from raftkit.invariants.recording.variables import CANDIDATE, FOLLOWER, NOBODY, Field, State
 from raftkit.invariants.rule import Certainty, rule
 from raftkit.invariants.rules.tester import indexes_in_snapshots
 from raftkit.invariants.texts import field_text

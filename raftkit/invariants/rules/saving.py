@@ -7,13 +7,12 @@ from dataclasses import replace
 from raftkit.invariants.harm import Harm
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import END, Life, Place, TraceMark, Write
-from raftkit.invariants.recording.log import Log
-from raftkit.invariants.recording.variables import NOBODY, OF_THE_LOG, Field, State
+from raftkit.invariants.recording.log import NOBODY, OF_THE_LOG, Field, Log, State
 from raftkit.invariants.rule import Certainty, RunSort, rule
 from raftkit.invariants.rules.votes import cannot_count
 from raftkit.invariants.violation import Flaw, Omitted, SaveTrial, Taken, Violation
 from raftkit.invariants.violation_kinds import SAVES, ViolationKind
-from raftkit.model.promise import Promise, PromiseKind
+from raftkit.model.evidence import Promise, PromiseKind
 from raftkit.support.text import listed
 from raftkit.trace import Persisted
 from raftkit.trace.calls import PaperCall

@@ -6,7 +6,7 @@ from dataclasses import replace
 from raftkit.invariants.harm import SAFETY
 from raftkit.invariants.recording.history import APPEND, SNAPSHOT, VOTE, History, Reply
 from raftkit.invariants.recording.incarnation import Write
-from raftkit.invariants.recording.variables import CANDIDATE, FOLLOWER, Field
+from raftkit.invariants.recording.log import CANDIDATE, FOLLOWER, Field
 from raftkit.invariants.rule import Certainty, rule
 from raftkit.invariants.violation import ONCE_NS, Flaw, Omitted, Taken, Violation, overdue_ns
 from raftkit.invariants.violation_kinds import ViolationKind

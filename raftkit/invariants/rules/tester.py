@@ -7,7 +7,7 @@ from typing import NamedTuple
 from raftkit.invariants.recording.execution import Execution
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import TraceMark
-from raftkit.invariants.recording.variables import LEADER, Field, State
+from raftkit.invariants.recording.log import LEADER, Field, State
 from raftkit.invariants.rule import Certainty, RunSort, rule
 from raftkit.invariants.violation import ONCE_NS, Flaw, Omitted, Taken, Violation, overdue_ns
 from raftkit.invariants.violation_kinds import DELAY, ViolationKind

@@ -26,7 +26,7 @@ Every addition must keep these invariants:
    give. Weaker evidence, such as a needless refusal, makes a suspicion an unconfirmed finding.
 
 A suspicion without any evidence counts as a skipped check in a passing run (``invariants/check.py``), and is at most a
-hint in a failed one (``explain/instrumented/proof.py``). Other rules on votes, terms and commits are reported without a
+hint in a failed one (``explain/instrumented/blame.py``). Other rules on votes, terms and commits are reported without a
 witness. So is an oracle, which reads only the trace, unless it misses a save: see ``runner/judging/missed_saves.py``.
 """
 

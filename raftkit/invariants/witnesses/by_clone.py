@@ -6,12 +6,12 @@ from functools import cached_property
 from raftkit.invariants.violation import SaveTrial, Violation
 from raftkit.invariants.violation_kinds import ViolationKind
 from raftkit.model import seconds
-from raftkit.model.promise import Promise, PromiseKind
+from raftkit.model.evidence import Promise, PromiseKind
 from raftkit.trace import Event, Persisted, RpcReplied, ServerCrashed, ServerCreated
 from raftkit.trace.calls import Handling
 from raftkit.trace.clones import SILENCE, Clones, CloneTrial, Testimony
+from raftkit.trace.history import RunHistory
 from raftkit.trace.messages import is_piece_of_snapshot
-from raftkit.trace.run_history import RunHistory
 
 MOST_CLONES = 8
 """For one kind of step in one run. A clone takes about 40 ms."""

@@ -6,7 +6,7 @@ from raftkit.invariants.witnesses.by_messages import first_claims
 from raftkit.model import Failure
 from raftkit.model import paper_rules as paper
 from raftkit.model.failure_kinds import Trait, has_trait, rule_of
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 _ALSO_HARMFUL = ("UnexpectedLeader", "WrongIndex", "WrongCommand", "CommandLost", "CommittedTooEarly")
 """A step of the test finds these, and has seen a wrong value. It has not just waited in vain."""

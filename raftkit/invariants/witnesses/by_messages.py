@@ -10,8 +10,8 @@ from raftkit.model import seconds
 from raftkit.support.text import pluralize
 from raftkit.trace import Event, Started, StateRead
 from raftkit.trace.calls import Call
+from raftkit.trace.history import RunHistory
 from raftkit.trace.known_log import follow_log
-from raftkit.trace.run_history import RunHistory
 
 
 def first_claims(trace: RunHistory, term: int) -> dict[int, Event]:

@@ -12,9 +12,9 @@ from raftkit.invariants.texts import field_text, log_text
 from raftkit.support.text import short_repr
 from raftkit.trace import Applied, Event, RpcReplied, RpcSent, Started
 from raftkit.trace.calls import Call, Handling
+from raftkit.trace.history import RunHistory
 from raftkit.trace.known_log import KnownEntry, KnownLog
 from raftkit.trace.messages import field, key_of
-from raftkit.trace.run_history import RunHistory
 
 DENY_AN_ENTRY = ("entry_lost", "entries_refused", "voted_for_outdated_log")
 """The contradictions whose step would be right if the server no longer had some entry."""

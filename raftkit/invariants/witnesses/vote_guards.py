@@ -3,7 +3,7 @@
 from raftkit.invariants.recording.data_flow import names_behind
 from raftkit.invariants.recording.field_values import name_in_source
 from raftkit.invariants.recording.history import History
-from raftkit.invariants.recording.variables import OF_THE_LOG, Field
+from raftkit.invariants.recording.log import OF_THE_LOG, Field
 
 
 def may_have_vote_guard(history: History) -> bool:

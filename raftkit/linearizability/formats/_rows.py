@@ -17,18 +17,21 @@ from typing import Any
 import msgspec
 
 from raftkit.linearizability._history import Action, Kind, Outcome
-from raftkit.linearizability.formats._marks import FAILURES, extra_fields, output_fields, read_mark
 from raftkit.linearizability.formats._requests import (
     DEEPEST,
+    FAILURES,
     TOO_DEEP,
     Fields,
     FileOperation,
     HistoryError,
     Reading,
     check_count,
+    extra_fields,
     kind_of,
     lines_of,
+    output_fields,
     parse_action,
+    read_mark,
     show_value,
 )
 from raftkit.support.text import short_repr

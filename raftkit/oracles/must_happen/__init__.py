@@ -1,14 +1,13 @@
 """What must have happened for a pass to count: facts that a test asks for, and that its faults had an effect."""
 
-from raftkit.oracles.must_happen._fault_effects import FaultEffects
-from raftkit.oracles.must_happen._fetching import FetchingFollowers
 from raftkit.oracles.must_happen._required_events import (
     FACTS,
     RequiredEvents,
     describe_fact,
     explain_fact,
 )
-from raftkit.oracles.must_happen._snapshot_route import SnapshotRoute
+from raftkit.oracles.must_happen._run_state import FaultEffects
+from raftkit.oracles.must_happen._sound_designs import FetchingFollowers, SnapshotRoute
 
 __all__ = [
     "FACTS",

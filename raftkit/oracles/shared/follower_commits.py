@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from raftkit.model import MS
-from raftkit.model.promise import Promise, PromiseKind
+from raftkit.model.evidence import Promise, PromiseKind
 from raftkit.oracles.shared.possible_matches import first_own_index
 from raftkit.oracles.shared.record import Record
 from raftkit.trace import Started

@@ -21,9 +21,15 @@ from raftkit.report.failure.short_failure import (
 from raftkit.report.failure.source_listing import line_style
 from raftkit.report.files.places import report_json
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.screen.defect_list import finding_description, finding_row, why_command
 from raftkit.report.screen.folding import wrap_words
-from raftkit.report.screen.last_screen import ROWS, count_rows, shrunk
+from raftkit.report.screen.last_screen import (
+    ROWS,
+    count_rows,
+    finding_description,
+    finding_row,
+    shrunk,
+    why_command,
+)
 from raftkit.support.text import format_count, pluralize, sanitize_line, shorten
 
 LABEL = "finding: "

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
-from raftkit.model import APP_UNDECODED, DroppedViolation, NotJudged, unknown_methods_text
+from raftkit.model import APP_PART_UNREAD, APP_UNDECODED, DroppedViolation, NotJudged, unknown_methods_text
 from raftkit.report.checks.warning_summary import labelled_rows
 from raftkit.support.text import listed, pluralize, sanitize_line
 
@@ -161,3 +161,24 @@ class UncheckedSummary:
         methods = dict.fromkeys(method for blind in self._known.values() for method in blind.methods)
         others = [seen for seen, blind in self._known.items() if not blind.methods]
         return [unknown_methods_text(methods), *others] if methods else others
+
+
+def covered_lines(variables: str) -> list[str]:
+    """Return the lines that say what a pass covers, if these variables were read."""
+    if APP_PART_UNREAD in variables:
+        return [
+            "tested: elections",
+            "not tested: the app's log, its state machine, and its answers to clients",
+        ]
+    return [
+        "tested: elections, the log and the commit index",
+        "not tested: the app's state machine, and its answers to clients",
+    ]
+
+
+def variable_lines(variables: str) -> list[str]:
+    """Return the lines that name the variables of ``Result.app_variables``."""
+    return [
+        "the app's state is read from:",
+        *(f"  {sanitize_line(each)}" for each in variables.split(", ", 3)),
+    ]

@@ -9,16 +9,14 @@ from raftkit.model import BeyondCourse, Clock, Code, ExplanationStep, Failure, F
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.report.failure.advised_commands import advised_commands, with_argument
 from raftkit.report.failure.decided import NOT_THE_BUG, Decided, finding, steps
-from raftkit.report.failure.field_facts import fact_lines
 from raftkit.report.failure.needs import Needs
-from raftkit.report.failure.service_rows import call_rows, is_symptom
+from raftkit.report.failure.rows import call_rows, fact_lines, is_symptom, wait_lines
 from raftkit.report.failure.source_listing import (
     listing_lines,
     place_with_legend,
     with_paths,
     with_whole_function,
 )
-from raftkit.report.failure.wait_rows import wait_lines
 from raftkit.report.reported_result import ReportedResult, faster_rows
 from raftkit.report.screen.folding import wrap_words
 from raftkit.support.explaining_limits import (

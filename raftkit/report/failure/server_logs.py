@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import accumulate, pairwise
 from pathlib import Path
 
-from raftkit.explain.instrumented.states import ServerState, read_states
+from raftkit.explain.instrumented.field_changes import ServerState, read_states
 from raftkit.model import CodeBasis, Failure, seconds
 from raftkit.report.failure.failure_layout import LABEL_WIDTH, PROSE_WIDTH
 from raftkit.support.text import sanitize_line, shorten

@@ -30,7 +30,6 @@ from raftkit.model import (
 )
 from raftkit.model.failure_kinds import Trait, has_trait, is_crash
 from raftkit.report.failure.advised_commands import with_argument
-from raftkit.report.failure.crash_rows import code_of, last_words, own_frames, stack_beside_code
 from raftkit.report.failure.failure_layout import (
     BEYOND_COURSE,
     NOT_IN_COURSE,
@@ -42,11 +41,20 @@ from raftkit.report.failure.failure_layout import (
     noticed_elsewhere,
     other_steps,
 )
-from raftkit.report.failure.field_facts import fact_lines, is_behind_hint, telling_facts
 from raftkit.report.failure.needs import needs_row
-from raftkit.report.failure.service_rows import call_rows, has_telling_blame
+from raftkit.report.failure.rows import (
+    call_rows,
+    code_of,
+    fact_lines,
+    has_telling_blame,
+    is_behind_hint,
+    last_words,
+    own_frames,
+    stack_beside_code,
+    telling_facts,
+    wait_lines,
+)
 from raftkit.report.failure.source_listing import BASIS_WORDS, MOST_LINES, around_marked
-from raftkit.report.failure.wait_rows import wait_lines
 from raftkit.report.reported_result import ReportedResult, faster_rows
 from raftkit.report.screen.folding import wrap_words
 from raftkit.support.text import pluralize, sanitize_line, shorten

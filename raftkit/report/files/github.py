@@ -24,10 +24,10 @@ from raftkit.report.checks.finding_text import finding_report, finding_title
 from raftkit.report.checks.warning_summary import warning_lines
 from raftkit.report.defects import Defect
 from raftkit.report.ending import GO_TEST_REFUSES, CommandEnding
-from raftkit.report.failure.crash_rows import own_frames
+from raftkit.report.failure.rows import own_frames
 from raftkit.report.failure.short_failure import PLAIN_WIDTH, WHOLE, headline
 from raftkit.report.failure.source_listing import path_from_here, with_paths
-from raftkit.report.files.refusal import refused_lines
+from raftkit.report.files.json_report import refused_lines
 from raftkit.report.screen.last_screen import Report, defect_report
 from raftkit.report.screen.terminal import print_error
 from raftkit.support.text import pluralize, sanitize_line, sanitize_lines, shorten

@@ -6,8 +6,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from raftkit.report.failure.crash_rows import own_frames
-from raftkit.report.failure.field_facts import telling_facts
+from raftkit.report.failure.rows import own_frames, telling_facts
 from raftkit.report.failure.short_failure import cause_of, headline, shown_finding
 from raftkit.report.failure.source_listing import path_from_here
 from raftkit.report.reported_result import ReportedResult

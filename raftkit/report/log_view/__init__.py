@@ -6,9 +6,8 @@ terminals.
 """
 
 from raftkit.report.log_view.events_to_lines import events_to_lines
-from raftkit.report.log_view.filter import LogFilter, filter_lines
+from raftkit.report.log_view.filter import LogFilter, filter_lines, json_lines
 from raftkit.report.log_view.go_logs import plain_lines
-from raftkit.report.log_view.json_lines import json_lines
 from raftkit.report.log_view.layout import Page, fitting_columns, least_width
 from raftkit.report.log_view.line import Line, LineStyle
 

@@ -9,25 +9,64 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from weakref import WeakKeyDictionary
 
-from raftkit.explain.wording import brief_reply, brief_request, duplicate_mark, safe
+from raftkit.explain.value_text import format_value
+from raftkit.explain.wording import brief_reply, brief_request, brief_text, duplicate_mark, safe
 from raftkit.model import MS, SECOND
-from raftkit.report.log_view.lifelines import Lifelines
+from raftkit.model.log_topics import names_of_level
+from raftkit.report.log_view.go_logs import topics_in_text
 from raftkit.report.log_view.line import Line, LineStyle, join, may_grow
-from raftkit.report.log_view.step_lines import step_line
 from raftkit.trace import (
+    Applied,
+    AppliedAfterKill,
+    ChangeAnswered,
+    ChangeAsked,
+    Connected,
+    Disconnected,
     Event,
+    FaultBegan,
+    FaultBit,
+    FaultEnded,
+    FileSynced,
+    Held,
+    LockOverCall,
+    Logged,
     MembersRead,
+    NetworkChanged,
+    OperationCalled,
+    OperationReturned,
+    PartsDeclared,
+    Persisted,
+    PowerLost,
+    Raised,
+    RanOn,
+    ReadBegan,
+    ReadEnded,
+    Restored,
     RpcAnswered,
     RpcDelivered,
     RpcDropped,
     RpcFailed,
     RpcReplied,
     RpcSent,
+    SaveFailed,
+    ServerCrashed,
+    ServerCreated,
+    SnapshotApplied,
+    SnapshotTaken,
+    Started,
+    StateRead,
+    StepBegan,
     TestBegan,
+    TestEnded,
+    TimeoutDrawn,
     TraceError,
+    TransferAsked,
+    UnknownEvent,
+    Warned,
 )
 from raftkit.trace.calls import Call, CallReader, Handling, is_shown_as_heartbeat
-from raftkit.trace.messages import MessageKind
+from raftkit.trace.log_lines import level_of
+from raftkit.trace.messages import MessageKind, number
 from raftkit.trace.servers import Servers, ShownRole
 
 HELD_NS = 8 * SECOND
@@ -41,6 +80,50 @@ _TOPICS = {
     None: "RPCS",
 }
 _HEARTBEAT_TOPIC = "BEAT"
+_BAD_TOPICS = frozenset({"ERRO", "ERROR", "CRITICAL"})
+_LOOKS: dict[type[Event], tuple[str, LineStyle]] = {
+    Persisted: ("PERS", LineStyle.QUIET),
+    FileSynced: ("PERS", LineStyle.QUIET),
+    PowerLost: ("PERS", LineStyle.PLAIN),
+    SaveFailed: ("PERS", LineStyle.BAD),
+    TimeoutDrawn: ("TIMR", LineStyle.QUIET),
+    ReadBegan: ("CLNT", LineStyle.QUIET),
+    ReadEnded: ("CLNT", LineStyle.PLAIN),
+    Started: ("CLNT", LineStyle.PLAIN),
+    TransferAsked: ("LEAD", LineStyle.PLAIN),
+    StateRead: ("TEST", LineStyle.QUIET),
+    ChangeAsked: ("CONF", LineStyle.PLAIN),
+    ChangeAnswered: ("CONF", LineStyle.PLAIN),
+    MembersRead: ("CONF", LineStyle.PLAIN),
+    Applied: ("CMIT", LineStyle.PLAIN),
+    SnapshotApplied: ("SNAP", LineStyle.PLAIN),
+    SnapshotTaken: ("SNAP", LineStyle.PLAIN),
+    AppliedAfterKill: ("WARN", LineStyle.PLAIN),
+    Restored: ("SNAP", LineStyle.PLAIN),
+    Logged: ("INFO", LineStyle.PLAIN),
+    Raised: ("ERRO", LineStyle.BAD),
+    LockOverCall: ("WARN", LineStyle.BAD),
+    RanOn: ("WARN", LineStyle.BAD),
+    OperationCalled: ("CLNT", LineStyle.CLIENT),
+    OperationReturned: ("CLNT", LineStyle.CLIENT),
+    ServerCreated: ("TEST", LineStyle.FAULT),
+    ServerCrashed: ("TEST", LineStyle.FAULT),
+    Connected: ("TEST", LineStyle.FAULT),
+    Disconnected: ("TEST", LineStyle.FAULT),
+    NetworkChanged: ("TEST", LineStyle.FAULT),
+    FaultBegan: ("TEST", LineStyle.FAULT),
+    FaultBit: ("TEST", LineStyle.FAULT),
+    FaultEnded: ("TEST", LineStyle.FAULT),
+    Held: ("TEST", LineStyle.QUIET),
+    PartsDeclared: ("TEST", LineStyle.QUIET),
+    TestBegan: ("TEST", LineStyle.TEST),
+    StepBegan: ("TEST", LineStyle.STEP),
+    Warned: ("WARN", LineStyle.FAULT),
+    TestEnded: ("TEST", LineStyle.TEST),
+    UnknownEvent: ("INFO", LineStyle.FAULT),
+}
+"""The usual topic and look of each kind of event."""
+WHOLE, CUT, DOWN = "│", "┊", " "
 
 
 def events_to_lines(events: Iterable[Event | None]) -> Iterator[Line]:
@@ -213,3 +296,83 @@ def _duration(ns: int) -> str:
     if ns < 10 * MS:
         return f"{ns / MS:.1f} ms"
     return f"{ns / MS:.0f} ms" if ns < SECOND else f"{ns / SECOND:.1f} s"
+
+
+def step_line(event: Event, servers: int = 0) -> Line:
+    """Return the line of an event. ``servers`` is their number if the run has clerks, too; else 0."""
+    topic, look = _LOOKS[type(event)]
+    text = brief_text(event, servers) if servers else brief_text(event)
+    line = Line(event.at_ns, topic, text, look, getattr(event, "server", None), term=_term_of(event))
+    match event:
+        case Logged():
+            line.topic = safe(event.topic).upper()
+            line.logged = event
+            line.labels = names_of_level(level_of(event)) | topics_in_text(event.text)
+            line.look = LineStyle.BAD if _BAD_TOPICS & {line.topic, *line.labels} else look
+        case Applied():
+            line.run.append((event.index, format_value(event.command)))
+        case ServerCreated() | ServerCrashed() | Connected() | Disconnected():  # these go across the page
+            line.server, line.text = None, f"S{event.server} {text}"
+            line.change, line.changed = text, (event.server,)
+        case Started(accepted=False) | ReadEnded(index=None):
+            line.look = LineStyle.QUIET
+        case StepBegan() if "." in event.step:
+            line.look = LineStyle.SUBSTEP
+        case TestEnded() if event.verdict != "passed":
+            line.look = LineStyle.FAILURE
+        case UnknownEvent(fields={"server": server}) if type(server) is int and server >= 0:
+            line.server, line.look = server, LineStyle.PLAIN
+    return line
+
+
+def _term_of(event: Event) -> int | None:
+    """The term that an event itself names."""
+    if isinstance(event, StateRead) or (isinstance(event, Started) and event.accepted):
+        return event.term
+    return number(event.fields, "term") if isinstance(event, Logged) else None
+
+
+class Lifelines:
+    """Follows the faults of a run.
+
+    Attributes:
+        text: One character a server, from server 0. Servers beyond its end are taken to be well.
+    """
+
+    def __init__(self) -> None:
+        self.text = ""
+        self._down: set[int] = set()
+        self._cut: set[int] = set()
+
+    def note(self, event: Event) -> None:
+        """Take in an event."""
+        match event:
+            case TestBegan():
+                self.text = DOWN * event.servers
+                self._down = set(range(event.servers))
+                self._cut = set(range(event.servers))
+            case ServerCreated():
+                self._down.discard(event.server)
+                self._draw(event.server)
+            case ServerCrashed():
+                self._down.add(event.server)
+                self._draw(event.server)
+            case Connected():
+                self._cut.discard(event.server)
+                self._draw(event.server)
+            case Disconnected():
+                self._cut.add(event.server)
+                self._draw(event.server)
+
+    def between(self, source: int, target: int) -> str:
+        """Say why nothing passes from one server to another; empty when it may."""
+        if target in self._down:
+            return "server down"
+        return "link cut" if source in self._cut or target in self._cut else ""
+
+    def _draw(self, server: int) -> None:
+        if not 0 <= server < 1000:
+            return
+        text = self.text.ljust(server + 1, WHOLE)
+        mark = DOWN if server in self._down else CUT if server in self._cut else WHOLE
+        self.text = text[:server] + mark + text[server + 1 :]

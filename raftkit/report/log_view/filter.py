@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections import deque
 from collections.abc import Iterable, Iterator
@@ -9,8 +10,8 @@ from dataclasses import dataclass
 
 from msgspec import UNSET
 
-from raftkit.model.log_levels import LogLevel, is_below
-from raftkit.model.log_topics import level_of_topic
+from raftkit.model import SECOND
+from raftkit.model.log_topics import LogLevel, is_below, level_of_topic
 from raftkit.report.log_view.line import Line, LineStyle
 from raftkit.trace.log_lines import level_of
 
@@ -165,3 +166,33 @@ def _last(lines: Iterable[Line | None], span_ns: int, context: PendingRules) -> 
         while kept[0].at_ns < line.at_ns - span_ns:
             context.add_place(kept.popleft())
     yield from kept
+
+
+def json_lines(lines: Iterable[Line | None], wanted: LogFilter) -> Iterator[str | None]:
+    """Yield the wanted lines, without the steps that a page adds to them. None says that no more come for now."""
+    for line in filter_lines(lines, wanted):
+        if line is None:
+            yield None
+        elif wanted.fits(line) and line.at_ns >= wanted.from_ns:
+            yield json.dumps(
+                _as_object(line)
+            )  # in ASCII, so no character of a server's can act on a terminal
+
+
+def _as_object(line: Line) -> dict[str, object]:
+    logged = line.logged
+    described: dict[str, object] = {
+        "time": line.at_ns / SECOND,
+        "at_ns": line.at_ns,
+        "server": line.server,
+        "target": line.target,
+        "term": line.term,
+        "topic": line.topic,
+    }
+    if logged is None:
+        return described | {"level": None, "text": f"{line.text} {line.fate}".rstrip(), "fields": {}}
+    level = level_of(logged)
+    fields = dict(logged.fields)
+    if not logged.own_level and ("level", level) in fields.items():
+        del fields["level"]
+    return described | {"level": level, "text": logged.text, "fields": fields}

@@ -14,7 +14,7 @@ from functools import lru_cache
 
 from raftkit.model import SECOND, US
 from raftkit.report.log_view.cells import BAD, BOLD, DIM, GOOD, Span, joined, paint, topic_code, width, wrap
-from raftkit.report.log_view.lifelines import WHOLE
+from raftkit.report.log_view.events_to_lines import WHOLE
 from raftkit.report.log_view.line import Line, LineStyle
 from raftkit.report.screen.folding import fit
 

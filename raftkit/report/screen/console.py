@@ -15,9 +15,8 @@ from msgspec import UNSET
 
 from raftkit.course.names import shown_part
 from raftkit.model import APP_PART_UNREAD, MISSING_PARTS, SECOND, Result, Verdict, comes_last
-from raftkit.report.checks.app_notes import covered_lines, variable_lines
 from raftkit.report.checks.check_summary import NO_CHECKS, CheckSummary
-from raftkit.report.checks.unchecked import UncheckedSummary
+from raftkit.report.checks.unchecked import UncheckedSummary, covered_lines, variable_lines
 from raftkit.report.checks.warning_summary import WarningSummary
 from raftkit.report.ending import CommandEnding
 from raftkit.report.failure.advised_commands import more_lines, with_argument

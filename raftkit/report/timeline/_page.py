@@ -9,6 +9,7 @@ import contextlib
 import hashlib
 import html
 import json
+import re
 from collections.abc import Mapping
 from functools import cache
 from importlib.resources import files
@@ -21,16 +22,12 @@ from raftkit.course.names import rename_tests
 from raftkit.errors import RaftkitError
 from raftkit.explain.server_names import short_headline, shown_text
 from raftkit.model import INVARIANT_VIOLATION, MOST_FIELD_FACTS, Failure
-from raftkit.report.failure.crash_rows import code_of, stack_beside_code
 from raftkit.report.failure.decided import NOT_THE_BUG, finding, load_decided, steps
 from raftkit.report.failure.failure_layout import added_hint, other_steps, suite_path
-from raftkit.report.failure.field_facts import fact_lines
-from raftkit.report.failure.service_rows import call_rows
+from raftkit.report.failure.rows import call_rows, code_of, fact_lines, stack_beside_code, wait_lines
 from raftkit.report.failure.short_failure import NO_CAUSE, cause_of, lacks_cause, seen_before_hint
 from raftkit.report.failure.source_listing import code_place, listing
-from raftkit.report.failure.wait_rows import wait_lines
 from raftkit.report.other_simulator import repeat_lines
-from raftkit.report.timeline._bundle_js import one_script
 from raftkit.report.timeline._embedded_data import (
     packed,
     packed_fields,
@@ -40,11 +37,8 @@ from raftkit.report.timeline._embedded_data import (
 )
 from raftkit.stored.failure import read_failure, upgrade_failure
 from raftkit.stored.recipe import upgrade_command, upgrade_recipe
-from raftkit.support.explaining_limits import (
-    is_too_long,
-)
-from raftkit.support.output_files import OutputFile
-from raftkit.support.output_kinds import TIMELINE
+from raftkit.support.explaining_limits import is_too_long
+from raftkit.support.output_files import TIMELINE, OutputFile
 from raftkit.support.text import cut_lines, sanitize_line
 from raftkit.trace import TestBegan, TraceError, read_trace
 
@@ -255,3 +249,52 @@ def draw_beside(trace: Path, result: Path) -> None:
     if trace.exists() and not is_too_long(trace):
         with contextlib.suppress(RaftkitError):
             write_report(trace, result, result.with_name(REPORT_FILE))
+
+
+# ES modules as one script, because a page opened from ``file://`` may not import its neighbours.
+#
+# Each module becomes a function of its own that is called once, in the order in which they need one another::
+#
+#     import { time } from "./text.js";      const { time } = modules["text.js"];
+#     export function draw() {}              function draw() {} ... return { draw };
+#
+# So files stay plain modules for editors and type checkers, names cannot collide, and there is nothing to build.
+# Only these two forms are taken; a test keeps the files to them.
+
+_IMPORT = re.compile(r'^import (\{[^}]*\}) from "\./([\w.]+)";$', re.MULTILINE)
+_EXPORT = re.compile(r"^export ((?:async )?function|const|class) (\w+)", re.MULTILINE)
+_OTHER = re.compile(r"^(?:import|export)\b.*", re.MULTILINE)
+
+
+def one_script(modules: Mapping[str, str], main: str) -> str:
+    """Return a script that does what the module ``main`` does; ``modules`` are sources by file name.
+
+    Raises:
+        ValueError: A module imports itself in the end, or uses a form that is not known here.
+    """
+    parts: list[str] = []
+    under_way: list[str] = []
+    done: set[str] = set()
+
+    def add(name: str) -> None:
+        if name in done:
+            return
+        if name in under_way:
+            raise ValueError(f"modules import each other: {' -> '.join([*under_way, name])}")
+        under_way.append(name)
+        for needed in _IMPORT.finditer(modules[name]):
+            add(needed[2])
+        under_way.pop()
+        done.add(name)
+        parts.append(_as_function(name, modules[name]))
+
+    add(main)
+    return '"use strict";\nconst modules = {};\n' + "\n".join(parts)
+
+
+def _as_function(name: str, source: str) -> str:
+    exported = ", ".join(match[2] for match in _EXPORT.finditer(source))
+    body = _EXPORT.sub(r"\1 \2", _IMPORT.sub(r'const \1 = modules["\2"];', source))
+    if stray := _OTHER.search(body):
+        raise ValueError(f"{name}: unknown form of import or export: {stray[0]}")
+    return f'modules["{name}"] = (() => {{\n{body}\nreturn {{ {exported} }};\n}})();\n'

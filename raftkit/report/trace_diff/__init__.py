@@ -6,8 +6,7 @@ what an event is;
 refuses*.
 """
 
-from raftkit.report.trace_diff.compare import FirstDifference, compare
-from raftkit.report.trace_diff.describe import TraceContext, describe_event
+from raftkit.report.trace_diff.compare import FirstDifference, TraceContext, compare, describe_event
 from raftkit.report.trace_diff.text import DifferenceText, describe_difference
 
 __all__ = [

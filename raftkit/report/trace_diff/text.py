@@ -13,8 +13,7 @@ import msgspec
 from raftkit.explain.value_text import format_value
 from raftkit.explain.wording import Sentence
 from raftkit.model import MS, seconds
-from raftkit.report.trace_diff.compare import FirstDifference
-from raftkit.report.trace_diff.describe import describe_event
+from raftkit.report.trace_diff.compare import FirstDifference, describe_event
 from raftkit.trace import Event, Logged, Persisted, RpcReplied, RpcSent
 
 SAME_MOMENT_NS = 1 * MS

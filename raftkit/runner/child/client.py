@@ -71,8 +71,8 @@ from raftkit.runner.judging.machine_check import may_be_the_machines, run_with_m
 from raftkit.runner.repeating.one_version import count_saves, with_one_version
 from raftkit.runner.request import LogEvent, RunRequest
 from raftkit.support.paths import states_file
+from raftkit.support.processes.crash_output import folder_of
 from raftkit.support.processes.own_work import Activity
-from raftkit.support.processes.stacks import folder_of
 from raftkit.support.processes.stats import ProcessSample
 from raftkit.support.text import describe_exit_code
 

@@ -9,8 +9,7 @@ from raftkit.course.forks import fork_of
 from raftkit.explain.go_words import result_in_go
 from raftkit.model import MISSING_PARTS, NOT_OFFERED, Result, Verdict
 from raftkit.runner.instruments import progress
-from raftkit.runner.purpose import records_service
-from raftkit.runner.request import RunRequest
+from raftkit.runner.request import RunRequest, records_service
 from raftkit.runner.setup.go_lab import go_package
 from raftkit.runner.setup.lookups import once_for_each_lab
 from raftkit.support.explaining_limits import (
@@ -47,14 +46,14 @@ def explained(
         return result_in_go(result, _fork_of(package[0].path.parent)) if package else result
     # A run that passes has no need of these.
     from raftkit.explain.failure import explain
-    from raftkit.explain.instrumented.states import write_states
+    from raftkit.explain.instrumented.field_changes import write_states
 
     with progress.reported_by(time.monotonic_ns):  # a slow explanation must not look like a hang
         if events is None:
             events = list(read_trace(result.trace_file)) if result.trace_file else []
         if failure and recording is not None and records_service(request.purpose):
             from raftkit.explain.instrumented.service import with_service_fields
-            from raftkit.trace.run_history import RunHistory
+            from raftkit.trace.history import RunHistory
 
             if failure.explanation is None:
                 failure = explain(result, events, go_package=package)[0].failure or failure

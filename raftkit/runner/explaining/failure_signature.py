@@ -20,9 +20,9 @@ import msgspec
 from raftkit.model import Failure, Result, Verdict
 from raftkit.model.failure_kinds import Trait, has_trait, is_crash
 from raftkit.model.stack_text import StackFrame, stack_frames
-from raftkit.report.failure.crash_rows import own_frames
+from raftkit.report.failure.rows import own_frames
 from raftkit.runner.explaining.safety_violations import is_safety_violation
-from raftkit.support.processes.stacks import folder_of
+from raftkit.support.processes.crash_output import folder_of
 from raftkit.support.text import without_numbers
 
 MOST_CALLERS = 3

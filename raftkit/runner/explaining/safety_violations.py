@@ -15,7 +15,7 @@ from raftkit.course.complaints import is_wrong_at_any_pace
 from raftkit.model import INVARIANT_VIOLATION, Failure
 from raftkit.model.failure_kinds import Trait, has_trait
 from raftkit.model.stack_text import crash_stack
-from raftkit.report.failure.crash_rows import own_frames
+from raftkit.report.failure.rows import own_frames
 
 _BY_RUNTIME = re.compile(
     r"runtime error:|send on closed channel|close of \w+ channel|assignment to entry in nil map|"

@@ -9,8 +9,7 @@ from pathlib import Path
 from raftkit.contract import Location, go_labs, go_module, has_make, locate
 from raftkit.course.editions import LABS, folders_of, shared_name
 from raftkit.course.go.course_files import with_imported
-from raftkit.course.go.reader import WITHOUT_GO
-from raftkit.course.go.text import built_files, files_of_tests, source_files
+from raftkit.course.go.text import WITHOUT_GO, built_files, files_of_tests, source_files
 from raftkit.errors import ContractError
 from raftkit.runner.gotest.build import Package
 from raftkit.support.project import project_tops

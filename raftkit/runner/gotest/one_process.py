@@ -9,9 +9,8 @@ A killed server never runs again, and a panic ends the test.
 from pathlib import Path
 
 from raftkit.course.editions import folders_of
-from raftkit.course.go.reader import GoReader
 from raftkit.course.go.syntax import GoFile
-from raftkit.course.go.text import source_files
+from raftkit.course.go.text import GoReader, source_files
 from raftkit.worlds.go import Replacements
 
 SOURCE = Path(__file__).with_name("source")

@@ -7,8 +7,7 @@ from dataclasses import replace
 from difflib import get_close_matches
 from pathlib import Path
 
-from raftkit.course.go.reader import WITHOUT_GO
-from raftkit.course.go.text import package_code
+from raftkit.course.go.text import WITHOUT_GO, package_code
 from raftkit.course.names import name_among
 from raftkit.errors import ContractError, MachineFault, SuiteError
 from raftkit.model import SECOND, Limits

@@ -10,11 +10,15 @@ from raftkit.model import Failure
 from raftkit.model.harshness import Harshness
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.go_test_output import GoTestOutput, read_output
-from raftkit.runner.gotest.history_pages import find_histories, with_kept_names
 from raftkit.runner.gotest.notes import Note
 from raftkit.runner.gotest.process import GoTestProgram, ProcessResult
 from raftkit.runner.gotest.rule_findings import RuleCheck
 from raftkit.runner.gotest.verdict import Ending, judge
+
+MOST_HISTORIES = 10
+NOT_KEPT = " (not kept with --isolate)"
+_ISOLATED_PAGE = re.compile(r"(?<!\S)([^\s/]*)/\S*/run-\w+/src/package/[\w.-]+\.html")
+"""A word that ends with the path of such a page. Sought from each slash, a long word would take quadratic time."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -111,3 +115,20 @@ class GoTestRunner:
 def _moved(stacks: str, old: str, new: str) -> str:
     """Replace a path only at the start of a line: a lab in ``/src`` must not move ``/usr/local/go/src/sync``."""
     return re.sub(rf"(?m)^([ \t]+){re.escape(old)}", lambda found: found[1] + new, stacks)
+
+
+def find_histories(scratch: Path) -> dict[Path, str]:
+    """The pages that the tester has written to its temporary folder, each with its name in a run's folder."""
+    pages = [page for page in scratch.rglob("*.html") if page.is_file() and not page.is_symlink()]
+    pages.sort(key=lambda page: (page.stat().st_mtime_ns, page.name))
+    return {
+        page: "history.html" if number == 1 else f"history-{number}.html"
+        for number, page in enumerate(pages[:MOST_HISTORIES], 1)
+    }
+
+
+def with_kept_names(text: str, histories: dict[Path, str]) -> str:
+    """The tester prints where it has written a history, but that path is gone after the run."""
+    for page, name in histories.items():
+        text = text.replace(str(page), name)
+    return _ISOLATED_PAGE.sub(rf"\1history.html{NOT_KEPT}", text) if "/src/package/" in text else text

@@ -10,6 +10,8 @@ import re
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from raftkit.course.go.course_files import is_for_tests
+from raftkit.course.go.text import GoReader, source_files
 from raftkit.model import MS, SECOND, Failure, Limits, Verdict, seconds
 from raftkit.model.evidence import CallProgress, Evidence, Flood
 from raftkit.runner.explaining.failure_signature import FailureSignature
@@ -24,11 +26,8 @@ from raftkit.runner.gotest.goroutines import (
     waiting_for_locks,
     waiting_text,
 )
-from raftkit.runner.gotest.last_words import testers_last_words
-from raftkit.runner.gotest.launch import LONGEST_OUTPUT
-from raftkit.runner.gotest.nil_raft import with_nil_raft
 from raftkit.runner.gotest.notes import Note
-from raftkit.runner.gotest.process import ProcessResult
+from raftkit.runner.gotest.process import LONGEST_OUTPUT, ProcessResult
 from raftkit.support.processes.abnormal_exit import killed
 from raftkit.support.text import describe_exit_code, pluralize
 from raftkit.worlds.go import go_reader
@@ -262,3 +261,67 @@ def _died(code: int, output: GoTestOutput) -> Ending:
         failure, observed=f"its last line: {last}", variant=" ".join(last.split()[:FIRST_WORDS])
     )
     return Ending(Verdict.CRASHED, failure, headline=last)
+
+
+# Tells the tester's ``log.Fatal`` from the lab's. The course's tester ends that way if a wrong command is applied.
+
+FEWEST_LETTERS = 8
+"""Of the words before the first value. Fewer might be in any line."""
+_LEADING_VALUES = re.compile(r"^(\W{0,3}%\w)+\W*")
+"""Some testers begin with the number of the server: ``%d apply error: %v``."""
+
+
+def testers_last_words(lines: str, folder: Path, reader: GoReader) -> tuple[str, str] | None:
+    """Return the first line of a tester's ``log.Fatal`` with which some lines end, and that call's place.
+
+    The place has no line if several calls have these words.
+    """
+    for file in reader.files(source_files(folder)):
+        fatal = (each for each in file.strings if each.name.startswith("log.Fatal"))
+        calls = [(said, each.start) for each in fatal if (said := _printed(each.value, lines))]
+        if calls and (file.path.name.endswith("_test.go") or is_for_tests(file)):
+            said, start = calls[0]
+            return said, file.path.name + f":{file.line_at(start)}" * (len(calls) == 1)
+    return None
+
+
+def _printed(template: str, lines: str) -> str:
+    """kvraft's "get wrong value" has four lines, or fewer if a value is empty."""
+    first, *further = template.rstrip("\n").split("\n")
+    words = _LEADING_VALUES.sub("", first).partition("%")[0]
+    if len(words) >= FEWEST_LETTERS:
+        for line in lines.split("\n")[-1 - len(further) :]:
+            if words in line:
+                return line[line.index(words) :] + " …" * bool(further)
+    return ""
+
+
+# Recognises a panic that the course's tester has caused itself, by calling a method of a nil Raft.
+#
+# When the tester of 2021 crashes a server, it sets ``cfg.rafts[i]`` to nil. If its applier is still busy with a message
+# of that server, it calls ``cfg.rafts[i].Snapshot``, which panics at the student's first use of ``rf``.
+#
+# Only the words change. ``go test`` fails there, too, and a lab could print such a panic to get rid of a failure.
+
+NIL_RAFT = "nil_raft"
+"""The variant of such a failure. No second run must look for its line among the student's."""
+_CALL_ON_NIL = re.compile(r"\.\(\*Raft\)\.(Snapshot|CondInstallSnapshot)\(0x0,")
+"""Go prints the receiver first. It adds a question mark to a value that may be outdated, which proves nothing."""
+
+
+def with_nil_raft(failure: Failure, dump: str, stack: Stack) -> Failure:
+    """Return a panic's failure; in other words if its goroutine is the tester's, and has called a nil Raft."""
+    call = _CALL_ON_NIL.search(dump.partition("\ngoroutine ")[2].partition("\n\n")[0])
+    if not (
+        call and stack.testers_place and stack.students and stack.students[-1].function == f"Raft.{call[1]}"
+    ):
+        return failure
+    testers = replace(stack, frames=tuple(frame for frame in stack.frames if not frame.is_students))
+    return replace(
+        failure,
+        variant=NIL_RAFT,
+        observed=f"the tester itself called {call[1]} on a nil *Raft, at {stack.testers_place}. The tester of 2021 "
+        "does that if it crashes a server whose last ApplyMsg it has not handled yet",
+        details=stack_text("a goroutine", testers),
+        advice=f"this can make a correct Raft fail under go test, too; to be safe, make {call[1]} return if rf == nil",
+    )

@@ -6,7 +6,7 @@ from typing import Any
 
 from raftkit.cluster import Cluster
 from raftkit.cluster.raft_group import RaftGroup
-from raftkit.model.promise import PromiseKind
+from raftkit.model.evidence import PromiseKind
 from raftkit.oracles import Record
 from raftkit.runner.instruments.instrument import Instrument
 from raftkit.runner.judging.judgement import Judgement

@@ -7,8 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from raftkit.contract import Service
-from raftkit.course.go.reader import WITHOUT_GO
-from raftkit.course.go.text import package_files, statement_at
+from raftkit.course.go.text import WITHOUT_GO, package_files, statement_at
 from raftkit.explain.waits import FileLine, with_chains
 from raftkit.model import Layer, ThreadPlace, machine_name
 from raftkit.model.stack_text import StackFrame, go_function, stack_frames

@@ -11,7 +11,7 @@ import msgspec
 import raftkit
 from raftkit.errors import ContractError, NoSuchRun
 from raftkit.model import Failure, Limits, Result, RunMode, Verdict
-from raftkit.model.log_levels import LogLevel
+from raftkit.model.log_topics import LogLevel
 from raftkit.runner.repeating.one_version import suite_text
 from raftkit.runner.repeating.tested_source import Implementation, find_location
 from raftkit.stored.failure import read_failure

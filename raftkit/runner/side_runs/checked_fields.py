@@ -8,9 +8,8 @@ from raftkit.invariants.check import check_fields
 from raftkit.model import Result, Verdict
 from raftkit.runner.child.messages import FieldsChecked
 from raftkit.runner.instruments import progress
-from raftkit.runner.purpose import ForCheck
-from raftkit.runner.request import RunRequest
-from raftkit.runner.side_runs.instrumented_run import record_passed
+from raftkit.runner.request import ForCheck, RunRequest
+from raftkit.runner.side_runs.collector import record_passed
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
 from raftkit.runner.side_runs.saved_disks import SavedDisks
 

@@ -13,8 +13,7 @@ from raftkit.errors import ContractError, SuiteError
 from raftkit.explain.needed_pause import site_text
 from raftkit.model import Failure, Result, seconds
 from raftkit.model.evidence import SaveCrash
-from raftkit.runner.purpose import FewerCrashes
-from raftkit.runner.request import RunRequest
+from raftkit.runner.request import FewerCrashes, RunRequest
 
 SEEDS, NEEDED_SEEDS = 3, 2
 MOST_SITES = 3

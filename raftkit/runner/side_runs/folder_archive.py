@@ -7,8 +7,7 @@ import zipfile
 from contextlib import suppress
 from pathlib import Path
 
-from raftkit.model.file_changes import CrashedFolder
-from raftkit.model.files import LONGEST_PATH, MOST_BYTES, ROOT, is_folder
+from raftkit.model.files import LONGEST_PATH, MOST_BYTES, ROOT, CrashedFolder, is_folder
 from raftkit.support.paths import FOLDERS_FILE
 
 

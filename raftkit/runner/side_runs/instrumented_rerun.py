@@ -9,10 +9,8 @@ from msgspec import structs
 from raftkit.model import INVARIANT_VIOLATION, Result
 from raftkit.runner.explaining.explained import explained
 from raftkit.runner.explaining.rerun_limits import is_above_raft, without_line
-from raftkit.runner.purpose import ForExplanation
-from raftkit.runner.request import RunRequest
-from raftkit.runner.side_runs.collector import RecordCollector
-from raftkit.runner.side_runs.instrumented_run import record, record_passed
+from raftkit.runner.request import ForExplanation, RunRequest
+from raftkit.runner.side_runs.collector import RecordCollector, record, record_passed
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
 from raftkit.runner.side_runs.saved_disks import SavedDisks
 from raftkit.support.explaining_limits import AFTER_STEP_NS, MOST_FIELD_EVENTS

@@ -17,8 +17,7 @@ from raftkit.explain.story import follows_service
 from raftkit.model import Basis, Blame, Failure, Layer, Result, Verdict
 from raftkit.runner.explaining.explained import explained
 from raftkit.runner.judging.first_blame import breaks_raft
-from raftkit.runner.purpose import OnReference
-from raftkit.runner.request import RunRequest
+from raftkit.runner.request import OnReference, RunRequest
 from raftkit.support.explaining_limits import (
     EXPLAINING_LIMITS,
     PastLimits,

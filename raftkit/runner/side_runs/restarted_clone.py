@@ -6,7 +6,7 @@ from typing import Any
 from raftkit.cluster import Saving
 from raftkit.cluster.raft_group import RaftGroup
 from raftkit.model import MS, SECOND
-from raftkit.model.file_changes import FolderMoment
+from raftkit.model.files import FolderMoment
 from raftkit.runner.request import RunRequest
 from raftkit.runner.setup.assemble import assemble_side_run, run_unjudged
 from raftkit.suite import Test

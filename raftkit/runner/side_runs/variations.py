@@ -7,14 +7,12 @@ import msgspec
 
 from raftkit.cluster.folders import Folders
 from raftkit.model import SECOND, Clock, Code, Result, RunMode
-from raftkit.model.file_changes import CrashedFolder
-from raftkit.model.first_timeouts import FirstTimeouts
-from raftkit.model.repair import Repair
-from raftkit.runner.purpose import RepairedFiles
+from raftkit.model.evidence import FirstTimeouts
+from raftkit.model.files import CrashedFolder, Repair
 from raftkit.runner.repeating.tested_source import implementation
-from raftkit.runner.request import RunRequest
+from raftkit.runner.request import RepairedFiles, RunRequest
 from raftkit.runner.setup.assemble import assemble_side_run, run_unjudged
-from raftkit.runner.setup.subject import scope_for
+from raftkit.runner.setup.find_test import scope_for
 from raftkit.runner.side_runs.folder_archive import write_archive
 from raftkit.suite import Test
 from raftkit.trace import Event, RpcSent, Trace

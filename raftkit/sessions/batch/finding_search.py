@@ -18,7 +18,7 @@ import msgspec
 from raftkit.model import Result, Verdict
 from raftkit.report.defects import defect_key
 from raftkit.report.screen.terminal import open_screen
-from raftkit.runner.purpose import ForFinding
+from raftkit.runner.request import ForFinding
 from raftkit.sessions.batch.plan.second_runs import seconds_for_finding
 from raftkit.sessions.batch.record.result_writer import complete_folder, result_of
 from raftkit.sessions.batch.tally.findings import FindingRun, Findings

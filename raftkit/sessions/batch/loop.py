@@ -15,8 +15,7 @@ from raftkit.sessions.batch.dask import ClusterError
 from raftkit.sessions.batch.plan.options import StopCondition
 from raftkit.sessions.batch.plan.planner import Chunk
 from raftkit.sessions.batch.record.journal import JOURNAL_FILE, Journal, earlier_runs
-from raftkit.sessions.batch.record.result_writer import record_run
-from raftkit.sessions.batch.record.run_folder import case_folder, remove_run_folder
+from raftkit.sessions.batch.record.result_writer import case_folder, record_run, remove_run_folder
 from raftkit.sessions.batch.record.total_limit import in_test_order
 from raftkit.sessions.batch.tally.progress import RunProgress
 from raftkit.sessions.batch.views.reporters import BatchReporter, pass_on_causes

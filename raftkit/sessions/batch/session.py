@@ -18,7 +18,7 @@ from raftkit.sessions.batch.plan.spec import BatchError, BatchSpec
 from raftkit.sessions.batch.record.batch_folder import begin_locked
 from raftkit.sessions.batch.record.failed_runs import FailedRunsReporter
 from raftkit.sessions.batch.record.journal import Entry, earlier_runs
-from raftkit.sessions.batch.record.run_folder import write_timeline
+from raftkit.sessions.batch.record.result_writer import write_timeline
 from raftkit.sessions.batch.tally.counts import Line
 from raftkit.sessions.batch.tally.progress import RunProgress
 from raftkit.sessions.batch.views.live_view import open_view
@@ -37,8 +37,7 @@ from raftkit.sessions.open_failures import FailedRuns, other_simulator_notes, re
 from raftkit.sessions.saved.history import RUN_FILE
 from raftkit.support.exit_codes import Exit
 from raftkit.support.files import AtomicFile
-from raftkit.support.output_files import OutputFile
-from raftkit.support.output_kinds import JSON_REPORT, JUNIT_REPORT
+from raftkit.support.output_files import JSON_REPORT, JUNIT_REPORT, OutputFile
 
 
 class BatchCommand(ABC):

@@ -10,11 +10,12 @@ A new kind of fault is drawn here, and implemented in ``raftkit/cluster/faults/`
 into ``raftkit/commands/triggers/ingredients.py``.
 """
 
-from raftkit.sessions.chaos._fault_types import NEED_A_PERSISTER, NEMESES
-from raftkit.sessions.chaos._generate import draw_suite
+from raftkit.sessions.chaos._generate import TEST, draw_suite
 from raftkit.sessions.chaos._scenario import (
     LEAST_SERVERS,
     MOST_SERVERS,
+    NEED_A_PERSISTER,
+    NEMESES,
     NO_PARTS,
     OPTIONAL_PARTS,
     SERVICES,
@@ -22,7 +23,6 @@ from raftkit.sessions.chaos._scenario import (
     ChaosOptions,
     HarshSeeds,
 )
-from raftkit.sessions.chaos._to_yaml import TEST
 
 __all__ = [
     "LEAST_SERVERS",

@@ -15,8 +15,8 @@ from raftkit.runner.repeating.one_version import SourceChanged, with_one_version
 from raftkit.sessions.batch.plan.spec import BatchSpec
 from raftkit.sessions.batch.record.journal import Entry
 from raftkit.sessions.batch.tally.slowest_agreement import ExplainedMiss
+from raftkit.sessions.batch.workers.pool import ShouldStop, WorkerProcesses
 from raftkit.sessions.batch.workers.task import BatchTask, TaskOutcome
-from raftkit.sessions.batch.workers.worker_processes import ShouldStop, WorkerProcesses
 from raftkit.sessions.gotest.extra_run_worker import ExtraRunWorker
 
 if TYPE_CHECKING:

@@ -19,12 +19,12 @@ from raftkit.runner.child.client import never_cancel
 from raftkit.runner.child.watchdog import harness_limits
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.go_test_output import without_dump
-from raftkit.runner.gotest.history_pages import NOT_KEPT
 from raftkit.runner.gotest.select import list_tests, select_tests
+from raftkit.runner.gotest.single_run import NOT_KEPT
 from raftkit.runner.gotest.traceable import can_be_traced
 from raftkit.runner.gotest.tracing.tracer import Tracer
 from raftkit.runner.repeating.recipe import Recipe, SavedFailure, load_failure, use_recorded_go
-from raftkit.sessions.batch.record.run_folder import write_run_folder, write_timeline
+from raftkit.sessions.batch.record.result_writer import write_run_folder, write_timeline
 from raftkit.sessions.batch.workers.task import BatchTask
 from raftkit.sessions.gotest.extra_run_worker import ExtraRunWorker
 from raftkit.sessions.gotest.preparation import build_program, planned_test

@@ -13,23 +13,21 @@ from raftkit.model import BehaviourWarning, Failure, Result, RunMode, Verdict
 from raftkit.runner.child.client import never_cancel
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.gotest.build import Package
-from raftkit.runner.gotest.deciding_run import SeedRuns
+from raftkit.runner.gotest.deciding_run import GoTestPurpose, SeedRuns
 from raftkit.runner.gotest.go_test_output import readable_output
-from raftkit.runner.gotest.history_pages import with_kept_names
 from raftkit.runner.gotest.lab_warnings import warnings_on
 from raftkit.runner.gotest.labs import raft_beside
 from raftkit.runner.gotest.notes import Note
 from raftkit.runner.gotest.process import GoTestProgram
-from raftkit.runner.gotest.purpose import GoTestPurpose
 from raftkit.runner.gotest.rule_checker import RuleChecker
-from raftkit.runner.gotest.single_run import GoTestRun, GoTestRunner
+from raftkit.runner.gotest.single_run import GoTestRun, GoTestRunner, with_kept_names
 from raftkit.runner.gotest.traceable import can_be_traced
 from raftkit.runner.gotest.verdict import Ending
 from raftkit.runner.gotest.work import BYTES_AN_EVENT, EVENTS_AN_RPC, work_of_process
 from raftkit.runner.judging.machine_check import as_error, run_with_machine_check
 from raftkit.sessions.batch.plan.extra_runs import FirstRun
 from raftkit.sessions.batch.record.checked_run import CheckedRun
-from raftkit.sessions.batch.record.run_folder import remove_run_folder
+from raftkit.sessions.batch.record.result_writer import remove_run_folder
 from raftkit.sessions.batch.tally.slowest_agreement import SlowAgreement
 from raftkit.sessions.batch.workers.task import BatchTask, TaskOutcome
 from raftkit.support.machine_faults import full_disk

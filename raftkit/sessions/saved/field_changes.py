@@ -1,8 +1,7 @@
 """Reads the changes of fields that are stored with a failure, or says why there are none."""
 
 from raftkit.errors import NoSuchRun
-from raftkit.explain.instrumented.field_changes import FieldChanges
-from raftkit.explain.instrumented.states import read_changes
+from raftkit.explain.instrumented.field_changes import FieldChanges, read_changes
 from raftkit.sessions.saved.history import SavedRun
 from raftkit.support.paths import TRACE_FILE, states_file
 

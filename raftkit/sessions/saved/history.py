@@ -17,8 +17,7 @@ import msgspec
 from raftkit.errors import NoSuchRun
 from raftkit.model import Failure, Verdict
 from raftkit.model.harshness import Harshness
-from raftkit.report.checks.check_extent import CheckExtent
-from raftkit.report.checks.check_summary import finding_word
+from raftkit.report.checks.check_summary import CheckExtent, finding_word
 from raftkit.report.ending import RunVerdict
 from raftkit.report.failure.side_failure import ReportedSideFailure
 from raftkit.report.files.report_files import LOST_SUFFIX

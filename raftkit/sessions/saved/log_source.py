@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from msgspec import UNSET
 
-from raftkit.model.log_levels import LogLevel
+from raftkit.model.log_topics import LogLevel
 from raftkit.report.log_view import Line, events_to_lines, plain_lines
 from raftkit.report.screen.terminal import print_error
 from raftkit.sessions.saved.lookup import find_trace

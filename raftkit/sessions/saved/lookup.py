@@ -1,19 +1,19 @@
 """Finds the run that a command names: ``last``, a run's id, a test in it, a failure's id, or a path."""
 
 import shlex
+from contextlib import suppress
+from dataclasses import dataclass
 from pathlib import Path
 
 from raftkit.course.names import name_among
 from raftkit.errors import NoSuchRun
-from raftkit.sessions.saved.history import RUN_FILE, SavedRun, past_runs
+from raftkit.runner.repeating.recipe import load_failure
+from raftkit.sessions.open_failures import FailedRuns, open_entries
+from raftkit.sessions.saved.history import RUN_FILE, SavedRun, TestReport, past_runs
 from raftkit.sessions.saved.store import LAST
+from raftkit.sessions.saved.test_names import lasting_name
 from raftkit.support.paths import OUTPUT_FILE, RESULT_FILE, RUNS, TRACE_FILE, advice_on_code, is_code
-from raftkit.support.run_names import (
-    FAILURE_ID,
-    failure_id,
-    find_path,
-    runs_folders,
-)
+from raftkit.support.run_names import FAILURE_ID, failure_id, find_path, runs_folders
 
 _FILE_ENDINGS = (".jsonl", ".json", ".log", ".txt", ".out")
 
@@ -161,3 +161,47 @@ def last_run_id() -> str:
     runs = all_runs()
     last = _find(LAST).path if runs else None
     return next((run.id for run in runs if run.path.resolve() == last), "")
+
+
+@dataclass(frozen=True, slots=True)
+class OpenFailure:
+    """A failure of an earlier run, whose test has not passed with that seed since."""
+
+    run: SavedRun
+    test: str
+
+
+def earlier_open_failure() -> OpenFailure | None:
+    """Return the newest failure that ``--last-failed`` would repeat, or else the newest such finding.
+
+    Return None if the last run has a failure of its own, or if nothing is open.
+    """
+    with suppress(NoSuchRun):
+        if find_run(LAST).is_unsaved:
+            return None  # its failures may be lost
+        last = find_failure()
+        # With --archive, a run that has passed keeps its folder, too.
+        if last.load_test(TestReport(folder=last.selected_test)).has_failed:
+            return None
+    entries = [*open_entries("test"), *open_entries("gotest")]
+    failures = [entry for entry in entries if not entry.is_finding]
+    return _newest_among(failures) or _newest_among(entries)
+
+
+def _newest_among(entries: list[FailedRuns]) -> OpenFailure | None:
+    open_runs = {(entry.spec, test, seed) for entry in entries for test, seed in entry.runs}
+    if not open_runs:
+        return None
+    for run in all_runs():
+        for case in dict.fromkeys([*run.cases_to_mend, *run.cases]):
+            try:
+                saved = load_failure(run.path / case)
+            except NoSuchRun:
+                continue  # a damaged folder must not hide the others
+            if saved.recipe is None:
+                continue
+            suite = saved.recipe.suite
+            name = lasting_name(suite, saved.id) if suite else saved.id
+            if (saved.recipe.implementation.spec, name, saved.seed) in open_runs:
+                return OpenFailure(SavedRun(run.path.resolve(), case), saved.id)
+    return None

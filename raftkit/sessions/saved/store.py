@@ -21,8 +21,7 @@ from pathlib import Path
 from raftkit.model import Result
 from raftkit.report.ending import RunVerdict
 from raftkit.sessions.saved.history import RUN_NAME, STRESS_FILE, SavedRun, past_runs
-from raftkit.support.output_files import free_path, may_replace
-from raftkit.support.output_kinds import STATES, TRACE
+from raftkit.support.output_files import STATES, TRACE, free_path, may_replace
 from raftkit.support.paths import RUNS, new_run_folder, second_trace_file, states_file
 
 # -- Removes old runs

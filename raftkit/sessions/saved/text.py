@@ -17,6 +17,7 @@ from raftkit.model import SIMULATOR_VERSION, Blame, Failure, Result, Verdict
 from raftkit.model.harshness import Harshness
 from raftkit.report.checks.check_summary import CheckSummary, finding_counts
 from raftkit.report.checks.finding_text import beside_defects, finding_rate, findings_above
+from raftkit.report.defects import Defect, find_defects, with_instrumented_likes
 from raftkit.report.ending import Counts, RunVerdict, count_texts, skipped_texts, verdict_word
 from raftkit.report.failure.advised_commands import more_lines, with_argument
 from raftkit.report.failure.decided import load_decided
@@ -25,24 +26,29 @@ from raftkit.report.failure.needs import load_needs
 from raftkit.report.failure.server_logs import server_logs
 from raftkit.report.failure.short_failure import WHOLE, Detail, cause_and_code, in_short
 from raftkit.report.reported_result import ReportedResult
-from raftkit.report.screen.defect_list import finding_row, why_command
-from raftkit.report.screen.last_screen import COLUMNS, closing_lines, count_rows, shrunk
+from raftkit.report.screen.last_screen import (
+    COLUMNS,
+    closing_lines,
+    count_rows,
+    finding_row,
+    shrunk,
+    why_command,
+)
 from raftkit.runner.repeating.recipe import Recipe
 from raftkit.sessions.course_tests import gotest_command
 from raftkit.sessions.saved.history import (
     AFTER_LOSS,
     RUN_NAME,
+    DefectReport,
     FindingReport,
+    RunOfDefect,
     RunReport,
     SavedRun,
     TestReport,
 )
-from raftkit.sessions.saved.session_defects import session_defects
 from raftkit.sessions.saved.store import is_under_way
 from raftkit.support.paths import OUTPUT_FILE, relative_path, split_class_name
-from raftkit.support.run_names import (
-    run_argument,
-)
+from raftkit.support.run_names import run_argument
 from raftkit.support.text import pluralize, sanitize_line
 
 _HEADINGS = ("run", "when", "verdict", "passed", "virtual s", "seed", "first failure")
@@ -365,3 +371,24 @@ def _result(test: TestReport) -> Result:
         warnings=test.warnings,
         drawn=test.drawn,
     )
+
+
+def session_defects(stored: Sequence[DefectReport], records: Sequence[ReportedResult]) -> list[Defect]:
+    """Return the defects of a run's failures, the one to start with first.
+
+    The folders alone do not say which failure was rerun instrumented in place of which, so the stored groups come
+    first. Failures that they do not list are grouped anew: those of a killed run, for example.
+    """
+    ungrouped = {RunOfDefect(record.result.id, record.result.seed): record for record in records}
+    defects = []
+    for report in stored:
+        own = [ungrouped.pop(run) for run in report.tests if run in ungrouped]
+        if own:
+            own.sort(key=lambda record: record.folder != report.folder)
+            defects.append(Defect(own, [ungrouped.pop(run) for run in report.likely if run in ungrouped]))
+    defects += find_defects(with_instrumented_likes([*ungrouped.values()]))
+
+    # A bare `raftkit why` opens the first stored defect, so that one must be shown.
+    first_folders = [report.folder for report in stored[:1]]
+    defects.sort(key=lambda defect: not any(record.folder in first_folders for record in defect.records))
+    return defects

@@ -4,16 +4,22 @@ A run is known by its *position*, which is its index in ``SessionPlan.runs``. Th
 same plan, so a position means the same run in every process.
 """
 
+from __future__ import annotations
+
 from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import Self
+from pathlib import Path
+from typing import TYPE_CHECKING, Self
 
-from raftkit.model import STORM, Result, Verdict, comes_last, is_storm
+from raftkit.model import STORM, Limits, Result, RunMode, Verdict, comes_last, is_storm
 from raftkit.sessions.batch.plan.seeds import with_pinned
 from raftkit.sessions.saved.test_names import folder_names, run_names
 from raftkit.suite import Test, load_suite
 from raftkit.support.option_values import SEED_BOUND, seeds_phrase
+
+if TYPE_CHECKING:
+    from raftkit.runner.request import RunRequest
 
 STORM_SEEDS = 4
 """The least number of seeds for a storm that runs after the lab's tests."""
@@ -194,3 +200,55 @@ def result_order_key(session_seeds: list[int]) -> Callable[[SessionRun], tuple[i
         return seed_indexes.get(run.seed, -1), run.seed
 
     return key
+
+
+# The settings of a session: the one value that tells the controller and every worker how to run tests.
+#
+# ``raftkit test`` makes it in ``commands/test/options.py``, and plain pytest in ``pytest_plugin/option_values.py``.
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Settings:
+    """The user's options, parsed and checked.
+
+    Attributes:
+        implementation: The value for ``--impl`` in repeat commands, such as "raft.py".
+        title: The implementation's name in pytest's header and last line.
+        spec: The absolute path that the runner child loads, such as "/home/ada/lab/raft.py".
+        folder: The session's folder, such as "/home/ada/lab/.raftkit/runs/20260301T101500Z-7-4711".
+        limits: The limits of each run, and the total limit.
+        trace_dir: The folder that keeps the trace of every run, or None to keep only those of failures.
+        json: The file for the JSON report, or None.
+        live_logs: Whether the implementation's log lines are printed while it runs.
+        instruments_later: Whether workers skip the instrumented run that finds the line of a failure. ``raftkit test``
+            then makes it after pytest has ended, once for all failures that look alike.
+    """
+
+    implementation: str
+    title: str
+    spec: str
+    folder: Path
+    limits: Limits = field(default_factory=Limits)
+    trace_dir: Path | None = None
+    json: Path | None = None
+    live_logs: bool = False
+    mode: RunMode = field(default_factory=RunMode)
+    check_determinism: bool = False
+    instruments_later: bool = False
+
+    def request(self, suite: str, test: str, seed: int, trace_file: str) -> RunRequest:
+        """Return the request with which a runner child runs a test. ``suite`` is an absolute path."""
+        # Under pytest-xdist, projects without suites load this module too, and these imports are slow.
+        from raftkit.runner.request import ForVerdict, RunRequest
+
+        return RunRequest(
+            suite=suite,
+            test=test,
+            implementation=self.spec,
+            seed=seed,
+            limits=self.limits,
+            trace_file=trace_file,
+            purpose=ForVerdict(live_logs=self.live_logs),
+            mode=self.mode,
+            asks_go_test=True,
+        )

@@ -16,8 +16,7 @@ from raftkit.sessions.options import run_options
 from raftkit.sessions.saved.test_names import test_name
 from raftkit.sessions.saved.untraced import UntracedRun, UntracedRuns
 from raftkit.sessions.test_session.ledger import Ledger
-from raftkit.sessions.test_session.plan import SessionPlan
-from raftkit.sessions.test_session.settings import Settings
+from raftkit.sessions.test_session.plan import SessionPlan, Settings
 from raftkit.support.paths import relative_path
 from raftkit.support.run_names import current_folder, run_argument
 

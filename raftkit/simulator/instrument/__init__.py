@@ -16,9 +16,9 @@ from typing import TypeVar
 from raftkit.model import Instrumentation
 from raftkit.simulator.instrument._accesses import wrap_accesses
 from raftkit.simulator.instrument._closures import wrap_variables
-from raftkit.simulator.instrument._log_code import LogCode
-from raftkit.simulator.instrument._log_statements import (
+from raftkit.simulator.instrument._log_code import (
     LOG_TICK,
+    LogCode,
     add_marks,
     give_back_ticks,
     mark_locks,

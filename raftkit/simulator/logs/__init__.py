@@ -1,7 +1,7 @@
 """A server's logging: it changes no run, and its records stay records.
 
 ``_packages`` recognises the packages that log or print, and ``_libraries`` loads them for one server. ``_records`` and
-``_loguru`` take what they emit, ``_levels`` applies ``--log-level``, ``_locks`` has the locks of loggers, and
+``_libraries`` take what they emit, ``_records`` applies ``--log-level``, ``_libraries`` has the locks of loggers, and
 ``_files`` their files. ``instrument/_log_code.py`` finds the user's own code that only logs.
 """
 

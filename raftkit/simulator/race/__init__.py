@@ -4,9 +4,8 @@
 the accesses to each object and finds two that nothing orders. Instrumented code calls the shadow.
 """
 
-from raftkit.simulator.race._access import Access, Race, Variables
 from raftkit.simulator.race._clocks import SyncPoint
 from raftkit.simulator.race._monitor import ThreadMonitor
-from raftkit.simulator.race._shadow import Shadow
+from raftkit.simulator.race._shadow import Access, Race, Shadow, Variables
 
 __all__ = ["Access", "Race", "Shadow", "SyncPoint", "ThreadMonitor", "Variables"]

@@ -13,14 +13,33 @@ import sys
 from collections import deque
 from collections.abc import Callable, Collection
 from sys import getrefcount
+from types import MemberDescriptorType
 from typing import Any
 
-from raftkit.simulator._code_locations import running
-from raftkit.simulator.race._access import Access, Race, Variables
-from raftkit.simulator.race._attribute_kinds import DATA, LOOKS, AttributeKindTable
+import msgspec
+
+from raftkit.simulator._code_locations import SITES, CodeLocation, running
+from raftkit.simulator._kernel import Task
 from raftkit.simulator.race._clocks import HappensBefore, ThreadClock
+from raftkit.simulator.stdlib._locks import BaseLock
 from raftkit.support.own_errors import observer
 
+SKIP, DATA, LOOKS, CHANGES = range(4)
+"""What an attribute is: of no interest, data, or a method that looks into its container or changes it."""
+
+_CHANGING: dict[type, frozenset[str]] = {
+    list: frozenset({"append", "clear", "extend", "insert", "pop", "remove", "reverse", "sort"}),
+    dict: frozenset({"clear", "pop", "popitem", "setdefault", "update"}),
+    set: frozenset({
+        "add", "clear", "difference_update", "discard", "intersection_update", "pop", "remove",
+        "symmetric_difference_update", "update",
+    }),
+    deque: frozenset({
+        "append", "appendleft", "clear", "extend", "extendleft", "insert", "pop", "popleft", "remove", "reverse",
+        "rotate",
+    }),
+    bytearray: frozenset({"append", "clear", "extend", "insert", "pop", "remove", "reverse"}),
+}  # fmt: skip
 _CONTENT = ""
 """Stands for an attribute's name where the contents of a container are meant."""
 SWEEP_FROM = 4_096
@@ -29,6 +48,102 @@ MOST_PARTS = 200
 """Objects that are looked at of one that is copied: a server saves all of its log again and again."""
 _HELD_BY_US = 3
 """References to an object when it is looked at: the shadow's, the variable's, the argument's."""
+
+
+class AttributeKinds(dict[str, int]):
+    """What the attributes of one class are, as they come up."""
+
+    def __init__(self, cls: type, is_own: bool) -> None:
+        super().__init__()
+        self._cls = cls
+        self.is_own = is_own
+        base = next((base for base in _CHANGING if issubclass(cls, base)), None)
+        self.is_container = base is not None and (is_own or base is cls or cls.__module__ == "collections")
+        self.has_parts = is_own or self.is_container or cls is tuple
+        self._changing = _CHANGING[base] if base is not None and self.is_container else None
+
+    def names(self, obj: Any) -> list[str]:
+        """The attributes that an object of the class has, if that is the implementation's."""
+        if not self.is_own:
+            return []
+        slots = [
+            name
+            for cls in self._cls.__mro__
+            for name, value in vars(cls).items()
+            if type(value) is MemberDescriptorType
+        ]
+        return [*slots, *getattr(obj, "__dict__", ())]
+
+    def __missing__(self, name: str) -> int:
+        kind = self[name] = self._kind(name)
+        return kind
+
+    def _kind(self, name: str) -> int:
+        for cls in self._cls.__mro__:
+            if name in vars(cls):
+                value = vars(cls)[name]
+                if self._changing is not None and cls in _CHANGING:
+                    return CHANGES if name in self._changing else LOOKS
+                is_slot = type(value) is MemberDescriptorType
+                return DATA if self.is_own and (is_slot or not hasattr(value, "__get__")) else SKIP
+        return DATA if self.is_own else SKIP
+
+
+class AttributeKindTable(dict[type, AttributeKinds]):
+    """The kinds of each class, as they come up; ``is_own`` says which classes are the implementation's."""
+
+    def __init__(self, is_own: Callable[[type], bool]) -> None:
+        super().__init__()
+        self._is_own = is_own
+
+    def __missing__(self, cls: type) -> AttributeKinds:
+        kinds = self[cls] = AttributeKinds(cls, self._is_own(cls))
+        return kinds
+
+
+class Variables:
+    """Stands for the variables of one call of a function, into which functions inside it store; or for all globals."""
+
+
+class Access(msgspec.Struct):
+    """One access of a task to memory. It is never changed; freezing it would double its cost.
+
+    Attributes:
+        slot: The task's slot in the vector clocks.
+        now: The task's own clock value.
+    """
+
+    slot: int
+    now: int
+    site: int
+    task: Task
+    held: tuple[BaseLock, ...]
+    at_ns: int
+
+    @property
+    def place(self) -> CodeLocation:
+        """Where, in words."""
+        return SITES[self.site]
+
+
+class Race(msgspec.Struct, frozen=True):
+    """Two accesses of which neither happens before the other.
+
+    Attributes:
+        obj: The object.
+        attribute: Which of its attributes; empty for the contents of a container.
+        earlier: The access that came first in this run.
+        wrote_earlier: Whether that was a write.
+        later: The other.
+        wrote_later: Whether that is one.
+    """
+
+    obj: object
+    attribute: str
+    earlier: Access
+    wrote_earlier: bool
+    later: Access
+    wrote_later: bool
 
 
 class _Cell:

@@ -5,17 +5,26 @@ variables and the cluster while a test runs. There is no ``eval``, no attribute,
 length, depth and the size of numbers. It knows nothing of YAML and of steps.
 """
 
-from raftkit.suite.expressions._ast import Binary, FunctionCall, ListOf, Literal, Name, Node
-from raftkit.suite.expressions._builtins import FUNCTIONS, NAMES
+from raftkit.suite.expressions._builtins import (
+    FUNCTIONS,
+    NAMES,
+    Duration,
+    Percentage,
+    Range,
+    ServerNumber,
+    Value,
+    ValueKind,
+    show,
+)
 from raftkit.suite.expressions._evaluate import fold
-from raftkit.suite.expressions._format import GROUPS, words
-from raftkit.suite.expressions._parser import parse
+from raftkit.suite.expressions._parser import Binary, FunctionCall, ListOf, Literal, Name, Node, parse
 from raftkit.suite.expressions._scope import MAX_NESTING, RESERVED, Budget, Scope, Variable
 from raftkit.suite.expressions._value_types import (
     CHANCE,
     COMMAND,
     DURATION,
     DURATIONS,
+    GROUPS,
     LIST,
     MAYBE_SERVER,
     MAYBE_SERVERS,
@@ -29,15 +38,7 @@ from raftkit.suite.expressions._value_types import (
     ValueType,
     number_of,
     server_of,
-)
-from raftkit.suite.expressions._values import (
-    Duration,
-    Percentage,
-    Range,
-    ServerNumber,
-    Value,
-    ValueKind,
-    show,
+    words,
 )
 
 __all__ = [

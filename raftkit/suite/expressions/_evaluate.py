@@ -1,20 +1,140 @@
 """The value of an expression: fully while a test runs, or as far as it is constant before."""
 
-from collections.abc import Callable
+import operator
+from collections.abc import Callable, Sequence
+from fractions import Fraction
 from random import Random
-from typing import Protocol, TypeVar
+from typing import Any, Protocol, TypeAlias, TypeVar
 
 from raftkit.model import MS, US
-from raftkit.suite.expressions._ast import Binary, FunctionCall, Item, ListOf, Literal, Name, Node, Unary
-from raftkit.suite.expressions._builtins import FUNCTIONS, NAMES
-from raftkit.suite.expressions._operators import ARITHMETIC, ORDERING, as_number, comparable, contains, same
-from raftkit.suite.expressions._values import Duration, Range, ServerNumber, Value, ValueKind, kind_of, show
+from raftkit.suite.expressions._builtins import (
+    FUNCTIONS,
+    NAMES,
+    Duration,
+    Range,
+    ServerNumber,
+    Value,
+    ValueKind,
+    kind_of,
+    show,
+)
+from raftkit.suite.expressions._parser import Binary, FunctionCall, Item, ListOf, Literal, Name, Node, Unary
 from raftkit.support.text import pluralize
 
 MAX_NUMBER = 10**18
 """Bound on every number: no arithmetic of a suite is slow or grows without end."""
 
 _T = TypeVar("_T")
+
+# The operators as tables: which kinds they take, what they give, what they compute.
+#
+# The check before a run and the evaluation during it read the same tables, so they cannot disagree.
+
+Compute: TypeAlias = Callable[[Any, Any], Value]
+
+_N, _D, _V, _S = ValueKind.NUMBER, ValueKind.DECIMAL, ValueKind.DURATION, ValueKind.SERVER
+
+
+def _on_ns(compute: Callable[[int, int], int]) -> Compute:
+    return lambda left, right: Duration(compute(left.ns, right.ns))
+
+
+def _decimal(compute: Callable[[Any, Any], Any]) -> Compute:
+    return lambda left, right: Fraction(compute(Fraction(left), Fraction(right)))
+
+
+_Table: TypeAlias = dict[tuple[ValueKind, ValueKind], tuple[ValueKind, Compute]]
+
+
+def _numeric(compute: Callable[[Any, Any], Any], whole: Callable[[Any, Any], Any] | None = None) -> _Table:
+    """Whole numbers stay whole; one decimal makes the result a decimal."""
+    table: _Table = {(_N, _N): (_N, whole or compute)}
+    table.update({pair: (_D, _decimal(compute)) for pair in ((_N, _D), (_D, _N), (_D, _D))})
+    return table
+
+
+def _plus_server(server: ServerNumber, number: int) -> ServerNumber:
+    return ServerNumber(server.number + number)  # the evaluator wraps it around modulo n
+
+
+ARITHMETIC: dict[str, _Table] = {
+    "+": {
+        **_numeric(operator.add),
+        (_V, _V): (_V, _on_ns(operator.add)),
+        (_S, _N): (_S, _plus_server),
+        (_N, _S): (_S, lambda number, server: _plus_server(server, number)),
+    },
+    "-": {
+        **_numeric(operator.sub),
+        (_V, _V): (_V, _on_ns(operator.sub)),
+        (_S, _N): (_S, lambda server, number: _plus_server(server, -number)),
+        (_S, _S): (_N, lambda left, right: left.number - right.number),
+    },
+    "*": {
+        **_numeric(operator.mul),
+        (_N, _V): (_V, lambda times, time: Duration(times * time.ns)),
+        (_V, _N): (_V, lambda time, times: Duration(times * time.ns)),
+        (_D, _V): (_V, lambda times, time: Duration(int(times * time.ns))),
+        (_V, _D): (_V, lambda time, times: Duration(int(times * time.ns))),
+        (_S, _N): (_N, lambda server, times: server.number * times),
+        (_N, _S): (_N, lambda times, server: server.number * times),
+    },
+    "/": {
+        **_numeric(operator.truediv, whole=operator.floordiv),
+        (_V, _N): (_V, lambda time, parts: Duration(time.ns // parts)),
+        (_V, _D): (_V, lambda time, parts: Duration(int(time.ns / parts))),
+        (_V, _V): (_N, lambda left, right: left.ns // right.ns),
+    },
+    "%": {
+        (_N, _N): (_N, operator.mod),
+        (_V, _V): (_V, _on_ns(operator.mod)),
+        (_S, _N): (_N, lambda server, number: server.number % number),
+    },
+}
+
+ORDERING: dict[str, Callable[[Any, Any], bool]] = {
+    "<": operator.lt,
+    "<=": operator.le,
+    ">": operator.gt,
+    ">=": operator.ge,
+}
+
+NUMERIC = frozenset({ValueKind.NUMBER, ValueKind.DECIMAL, ValueKind.SERVER, ValueKind.LIST})
+"""Kinds that compare with a number: a server by its number, a list by its size."""
+
+
+def comparable(left: ValueKind, right: ValueKind) -> bool:
+    """Say whether ``<`` makes sense between two kinds."""
+    return (left in NUMERIC and right in NUMERIC) or (left is right is ValueKind.DURATION)
+
+
+def as_number(value: Value) -> Value:
+    """Take a list for its size and a server for its number; leave the rest alone."""
+    if isinstance(value, ServerNumber):
+        return value.number
+    if isinstance(value, list | tuple):
+        return len(value)
+    return value
+
+
+def same(left: Value, right: Value) -> bool:
+    """Compare as ``==`` does: a list with a list item by item, a list with a number by its size."""
+    if isinstance(left, list | tuple) and isinstance(right, list | tuple):
+        return len(left) == len(right) and all(same(a, b) for a, b in zip(left, right, strict=True))
+    left, right = as_number(left), as_number(right)
+    if isinstance(left, bool) or isinstance(right, bool):
+        return left is right
+    return left == right
+
+
+def contains(group: Sequence[Value] | Range, value: Value) -> bool:
+    """Decide ``value in group``."""
+    if isinstance(group, Range):
+        value = as_number(value)
+        if type(value) is not type(group.low):
+            return False
+        return bool(group.low <= value <= group.high)  # type: ignore[operator]  # same types by the line above
+    return any(same(item, value) for item in group)
 
 
 class Environment(Protocol):

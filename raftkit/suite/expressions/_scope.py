@@ -4,11 +4,9 @@ from dataclasses import dataclass, field, replace
 
 import msgspec
 
-from raftkit.suite._booleans import BOOLEANS
-from raftkit.suite._yaml_nodes import SourceLocation, close_words, suggest
-from raftkit.suite.expressions._builtins import FUNCTIONS, NAMES
+from raftkit.suite._yaml_nodes import BOOLEANS, SourceLocation, close_words, suggest
+from raftkit.suite.expressions._builtins import FUNCTIONS, NAMES, ValueKind
 from raftkit.suite.expressions._parser import WORD_OPERATORS
-from raftkit.suite.expressions._values import ValueKind
 
 RESERVED = frozenset({*NAMES, *FUNCTIONS, *WORD_OPERATORS, "true", "false", "none", "if", "else"})
 """Words that no variable can have for its name."""

@@ -4,7 +4,7 @@ The order of the imports is the order of the reference page.
 """
 
 # isort: off
-from raftkit.suite.steps._fault_step import FaultStep
+from raftkit.suite.steps._shared import FaultStep
 from raftkit.suite.steps import commands
 from raftkit.suite.steps import checks
 from raftkit.suite.steps import reads

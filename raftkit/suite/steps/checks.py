@@ -1,12 +1,10 @@
 """Steps that look at the cluster and fail the test when it is not as it must be."""
 
 from raftkit.model import BehaviourWarning, Quorum
-from raftkit.suite._context import Context
-from raftkit.suite._field_types import Saved, TextSpec
-from raftkit.suite._fields import declared, saves, value
-from raftkit.suite._step import Step, StepTrait, step
+from raftkit.suite._field_types import Saved, TextSpec, declared, saves, value
+from raftkit.suite._step import Context, Step, StepTrait, step
 from raftkit.suite.expressions import COMMAND, DURATION, NUMBER, SERVERS, TRUTH, Expression, ValueKind, show
-from raftkit.suite.steps._excusable_step import UNLESS, ExcusableStep
+from raftkit.suite.steps._shared import UNLESS, ExcusableStep
 from raftkit.suite.steps.commands import servers_words
 
 

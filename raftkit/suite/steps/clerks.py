@@ -3,12 +3,10 @@
 from dataclasses import dataclass
 
 from raftkit.cluster.clerks import CallKind, Clerks
-from raftkit.suite._context import Context
-from raftkit.suite._field_types import WordSpec
-from raftkit.suite._fields import declared, value
-from raftkit.suite._step import Step, step
+from raftkit.suite._field_types import WordSpec, declared, value
+from raftkit.suite._step import Context, Step, step
 from raftkit.suite.expressions import DURATIONS, NUMBER, SERVERS, TRUTH, Expression, Scope
-from raftkit.suite.steps._counts import check_count, count_of
+from raftkit.suite.steps._shared import check_count, count_of
 from raftkit.suite.steps.checks import refuse_faults
 from raftkit.suite.steps.message_faults import ends_ns
 

@@ -7,10 +7,8 @@ from dataclasses import dataclass
 import msgspec
 
 from raftkit.errors import RunFailed
-from raftkit.suite._context import Command, Context
-from raftkit.suite._field_types import Saved
-from raftkit.suite._fields import Fielded, GroupSpec, declared, saves, value
-from raftkit.suite._step import Step, StepTrait, step
+from raftkit.suite._field_types import Fielded, GroupSpec, Saved, declared, saves, value
+from raftkit.suite._step import Command, Context, Step, StepTrait, step
 from raftkit.suite.expressions import (
     COMMAND,
     DURATION,
@@ -30,8 +28,7 @@ from raftkit.suite.expressions import (
     show,
     words,
 )
-from raftkit.suite.steps._counts import MAX_TIMES, check_count, count_of
-from raftkit.suite.steps._excusable_step import UNLESS, ExcusableStep
+from raftkit.suite.steps._shared import MAX_TIMES, UNLESS, ExcusableStep, check_count, count_of
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -5,12 +5,19 @@ from dataclasses import dataclass
 from fractions import Fraction
 
 from raftkit.model import NEEDS
-from raftkit.suite._context import Context
-from raftkit.suite._field_types import AssignmentsSpec, Saved, SharedSpec, WordSpec
-from raftkit.suite._fields import Fielded, GroupSpec, declared, value
-from raftkit.suite._step import Block, BodyStep, Shared, Step, check_steps, step
+from raftkit.suite._field_types import (
+    AssignmentsSpec,
+    Fielded,
+    GroupSpec,
+    Saved,
+    SharedSpec,
+    WordSpec,
+    declared,
+    value,
+)
+from raftkit.suite._step import Block, BodyStep, Context, Shared, Step, check_steps, step
 from raftkit.suite.expressions import CHANCE, TRUTH, VALUE, Expression, Percentage, Scope, Variable
-from raftkit.suite.steps._counts import share_of, steps_field
+from raftkit.suite.steps._shared import share_of, steps_field
 
 # ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
 

@@ -2,11 +2,10 @@
 
 from raftkit.cluster.faults import CrashAfterEachSave, CrashAtEachOperation
 from raftkit.model.evidence import CRASHES_CUT_SHORT
-from raftkit.suite._context import Context
-from raftkit.suite._fields import value
-from raftkit.suite._step import BodyStep, Step, StepTrait, check_steps, step
+from raftkit.suite._field_types import value
+from raftkit.suite._step import BodyStep, Context, Step, StepTrait, check_steps, step
 from raftkit.suite.expressions import DURATION, SERVERS, TRUTH, Expression, Scope
-from raftkit.suite.steps._counts import steps_field
+from raftkit.suite.steps._shared import steps_field
 
 
 @step("crash_at_each_operation", main="within", beside=True, traits=StepTrait.NEEDS_PERSISTER)

@@ -1,12 +1,10 @@
 """Steps that cut links between servers, and the one that heals everything."""
 
 from raftkit.cluster.faults import SHAPES, CutLinks, Fault, among_voters, between, directed
-from raftkit.suite._context import Context
-from raftkit.suite._field_types import WordSpec
-from raftkit.suite._fields import declared, value
-from raftkit.suite._step import Step, step
+from raftkit.suite._field_types import WordSpec, declared, value
+from raftkit.suite._step import Context, Step, step
 from raftkit.suite.expressions import MAYBE_SERVER, MAYBE_SERVERS, TRUTH, Expression, Scope
-from raftkit.suite.steps._fault_step import FaultStep, check_ends
+from raftkit.suite.steps._shared import FaultStep, check_ends
 
 _WITHOUT_SIDES = ("bridge", "ring")
 _RING_FROM = 4

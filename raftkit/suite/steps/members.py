@@ -6,10 +6,8 @@ from dataclasses import dataclass
 
 from raftkit.cluster.raft_group import Membership
 from raftkit.model import Configuration
-from raftkit.suite._context import Context
-from raftkit.suite._field_types import Saved
-from raftkit.suite._fields import saves, value
-from raftkit.suite._step import Step, StepTrait, step
+from raftkit.suite._field_types import Saved, saves, value
+from raftkit.suite._step import Context, Step, StepTrait, step
 from raftkit.suite.expressions import (
     COMMAND,
     DURATION,

@@ -5,10 +5,8 @@
 from dataclasses import dataclass, replace
 
 from raftkit.cluster.faults import RPCS, Delay, Drop, Duplicate, Fault, MessageFilter, around_server, between
-from raftkit.suite._context import Context
-from raftkit.suite._field_types import WordSpec
-from raftkit.suite._fields import declared, value
-from raftkit.suite._step import Step, step
+from raftkit.suite._field_types import WordSpec, declared, value
+from raftkit.suite._step import Context, Step, step
 from raftkit.suite.expressions import (
     CHANCE,
     DURATIONS,
@@ -21,8 +19,7 @@ from raftkit.suite.expressions import (
     Range,
     Scope,
 )
-from raftkit.suite.steps._counts import share_of
-from raftkit.suite.steps._fault_step import FaultStep, check_ends
+from raftkit.suite.steps._shared import FaultStep, check_ends, share_of
 
 CLERK = "clerk"
 OTHER = "other"

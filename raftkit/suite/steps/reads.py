@@ -1,9 +1,7 @@
 """Steps for reads that bypass the log, and for transfers of leadership."""
 
-from raftkit.suite._context import Context
-from raftkit.suite._field_types import Saved
-from raftkit.suite._fields import saves, value
-from raftkit.suite._step import Step, step
+from raftkit.suite._field_types import Saved, saves, value
+from raftkit.suite._step import Context, Step, step
 from raftkit.suite.expressions import DURATION, MAYBE_SERVER, MAYBE_SERVERS, Expression, ValueKind
 
 

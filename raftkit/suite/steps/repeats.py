@@ -2,12 +2,10 @@
 
 from collections.abc import Sequence
 
-from raftkit.suite._context import Context, NextAttempt
-from raftkit.suite._field_types import Saved, TextSpec
-from raftkit.suite._fields import declared, saves, value
-from raftkit.suite._step import BodyStep, Step, check_steps, step
+from raftkit.suite._field_types import Saved, TextSpec, declared, saves, value
+from raftkit.suite._step import BodyStep, Context, NextAttempt, Step, check_steps, step
 from raftkit.suite.expressions import DURATION, LIST, NUMBER, TRUTH, Expression, Scope, ValueKind
-from raftkit.suite.steps._counts import MAX_TIMES, check_count, count_of, steps_field
+from raftkit.suite.steps._shared import MAX_TIMES, check_count, count_of, steps_field
 
 
 @step("repeat", main="times", beside=True)

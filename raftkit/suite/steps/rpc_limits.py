@@ -5,9 +5,8 @@
 from dataclasses import dataclass
 
 from raftkit.model import seconds
-from raftkit.suite._context import Context
-from raftkit.suite._fields import value
-from raftkit.suite._step import Step, StepTrait, step
+from raftkit.suite._field_types import value
+from raftkit.suite._step import Context, Step, StepTrait, step
 from raftkit.suite.expressions import NUMBER, Expression, Name, Scope
 
 _ADVICE = {

@@ -13,9 +13,8 @@ from raftkit.cluster.faults import (
     SkewClocks,
     StallServices,
 )
-from raftkit.suite._context import Context
-from raftkit.suite._fields import value
-from raftkit.suite._step import Step, StepTrait, step
+from raftkit.suite._field_types import value
+from raftkit.suite._step import Context, Step, StepTrait, step
 from raftkit.suite.expressions import (
     CHANCE,
     DURATION,
@@ -26,8 +25,7 @@ from raftkit.suite.expressions import (
     Percentage,
     Scope,
 )
-from raftkit.suite.steps._counts import share_of
-from raftkit.suite.steps._fault_step import FaultStep
+from raftkit.suite.steps._shared import FaultStep, share_of
 
 MILLION = 1_000_000
 _PARTLY = ", after a partial write"

@@ -2,10 +2,8 @@
 
 from raftkit.cluster.faults import WHENS, CrashAtPoint, Fault
 from raftkit.errors import SuiteError
-from raftkit.suite._context import Context
-from raftkit.suite._field_types import Saved, WordSpec
-from raftkit.suite._fields import declared, saves, value
-from raftkit.suite._step import Step, StepTrait, step
+from raftkit.suite._field_types import Saved, WordSpec, declared, saves, value
+from raftkit.suite._step import Context, Step, StepTrait, step
 from raftkit.suite.expressions import (
     DURATION,
     MAYBE_SERVERS,
@@ -16,7 +14,7 @@ from raftkit.suite.expressions import (
     Scope,
     ValueKind,
 )
-from raftkit.suite.steps._fault_step import FaultStep
+from raftkit.suite.steps._shared import FaultStep
 
 
 @step("disconnect", main="servers")

@@ -5,12 +5,10 @@
 from dataclasses import dataclass
 
 from raftkit.cluster import ClusterTask
-from raftkit.suite._context import Context
-from raftkit.suite._field_types import Saved
-from raftkit.suite._fields import saves, value
-from raftkit.suite._step import BodyStep, Step, check_steps, step
+from raftkit.suite._field_types import Saved, saves, value
+from raftkit.suite._step import BodyStep, Context, Step, check_steps, step
 from raftkit.suite.expressions import NUMBER, Expression, Scope, ValueKind
-from raftkit.suite.steps._counts import MAX_TASKS, check_count, count_of, steps_field
+from raftkit.suite.steps._shared import MAX_TASKS, check_count, count_of, steps_field
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -1,9 +1,7 @@
 """Steps that keep something for later, and let time pass."""
 
-from raftkit.suite._context import Context, CounterReading
-from raftkit.suite._field_types import AssignmentsSpec, Saved
-from raftkit.suite._fields import declared, value
-from raftkit.suite._step import Step, step
+from raftkit.suite._field_types import AssignmentsSpec, Saved, declared, value
+from raftkit.suite._step import Context, CounterReading, Step, step
 from raftkit.suite.expressions import DURATION, LIST, NAMES, VALUE, Expression, Name, Scope
 
 MAX_LIST = 100_000

@@ -1,12 +1,10 @@
 """Clients of a service above Raft, and the judgement of what they saw."""
 
 from raftkit.linearizability import MODELS
-from raftkit.suite._context import Context
-from raftkit.suite._field_types import WordSpec
-from raftkit.suite._fields import declared, value
-from raftkit.suite._step import Step, StepTrait, step
+from raftkit.suite._field_types import WordSpec, declared, value
+from raftkit.suite._step import Context, Step, StepTrait, step
 from raftkit.suite.expressions import NUMBER, Expression, Scope
-from raftkit.suite.steps._counts import check_count, count_of
+from raftkit.suite.steps._shared import check_count, count_of
 
 MAX_CLIENTS = 20
 MAX_KEYS = 10

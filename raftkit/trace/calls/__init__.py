@@ -6,11 +6,8 @@ names that implementations give their methods and fields are in ``raftkit/trace/
 ``CallReader`` reads event by event, and forgets calls that are over. ``raftkit.trace.history`` keeps a whole run.
 """
 
-from raftkit.trace.calls._call import Call, Handling, SentEntry
-from raftkit.trace.calls._contents import may_hold_entries, plain_values
-from raftkit.trace.calls._heartbeats import is_shown_as_heartbeat
-from raftkit.trace.calls._outline import outline_of
-from raftkit.trace.calls._paper_call import PaperCall, as_paper_call
+from raftkit.trace.calls._call import Call, Handling, PaperCall, SentEntry, as_paper_call, outline_of
+from raftkit.trace.calls._contents import is_shown_as_heartbeat, may_hold_entries, plain_values
 from raftkit.trace.calls._reader import CallReader
 from raftkit.trace.calls._reply_forms import other_flags
 from raftkit.trace.calls._request import ADAPTER_LABELS, read_request

@@ -3,7 +3,6 @@
 It knows events alone, and neither why one looks for causes nor how they are shown.
 """
 
-from raftkit.trace.causality.clocks import TESTER, VectorClocks, host_of, server_of
-from raftkit.trace.causality.past import past
+from raftkit.trace.causality.past import TESTER, VectorClocks, host_of, past, server_of
 
 __all__ = ["TESTER", "VectorClocks", "host_of", "past", "server_of"]

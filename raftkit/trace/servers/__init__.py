@@ -9,9 +9,15 @@ The implementation is never asked, and never assumed to follow a rule that it ha
 What the messages prove about a log takes the whole run, and is in ``trace/known_log.py``.
 """
 
-from raftkit.trace.servers._progress import ProvenProgress, ReachedTerm
-from raftkit.trace.servers._states import Servers, ShownRole, ShownState
-from raftkit.trace.servers._terms import TermEvidence, term_shown
+from raftkit.trace.servers._states import (
+    ProvenProgress,
+    ReachedTerm,
+    Servers,
+    ShownRole,
+    ShownState,
+    TermEvidence,
+    term_shown,
+)
 
 __all__ = [
     "ProvenProgress",

@@ -1,11 +1,13 @@
-"""What each server is and how far it has come, event by event, for people to look at.
+"""What each server is and how far it has come, event by event: as the views show it, and as far as it is proved.
 
 A server that asks for real votes is a candidate, one that sends entries or accepts commands is a leader, and the term
 in a reply is the replier's own. That last rule goes further than ``term_shown``: a refusal that only echoes its
 request's term is believed here. So nobody may be convicted on these states.
 """
 
+from collections import defaultdict
 from enum import StrEnum
+from typing import NamedTuple
 
 import msgspec
 
@@ -27,7 +29,8 @@ from raftkit.trace._events import (
     Started,
     StateRead,
 )
-from raftkit.trace.calls import Call, Handling
+from raftkit.trace.calls import Call, CallReader, Handling
+from raftkit.trace.messages import message_name
 
 
 class ShownRole(StrEnum):
@@ -195,3 +198,128 @@ def _tell_tester(state: ShownState, event: StateRead | Started) -> None:
         state.enter(event.term, ShownRole.FOLLOWER if event.term > 0 else ShownRole.UNKNOWN)
         if state.is_in(ShownRole.LEADER, event.term):
             state.role = ShownRole.FOLLOWER
+
+
+# How far each server has surely come. Unlike the states of ``Servers``, this is enough to convict on.
+
+
+class ReachedTerm(NamedTuple):
+    """The highest term that a server has shown since its last start, and ``CallReader.now`` when it first did."""
+
+    term: int = 0
+    since: int = 0
+
+
+class ProvenProgress:
+    """Follows the servers of one run. It takes each call and handling just after ``reader`` has read it.
+
+    Attributes:
+        reached: The term in which each server has stood or led, or has accepted a request or refused an older one.
+        applied: How far a server's service has come in any of its lives, by the service's indexes.
+        has_restarts: Whether a server has restarted: until one has, saved state is not needed.
+    """
+
+    def __init__(self, reader: CallReader) -> None:
+        self._reader = reader
+        self.reached: dict[int, ReachedTerm] = defaultdict(ReachedTerm)
+        self.applied: dict[int, int] = {}
+        self.has_restarts = False
+
+    def on_sent(self, call: Call) -> None:
+        """Note the term of a leader or a candidate."""
+        if (call.leadership or call.ballot) and call.term and call.term > self.reached[call.source].term:
+            self.reached[call.source] = ReachedTerm(call.term, self._reader.now)
+
+    def on_replied(self, handling: Handling) -> None:
+        """Note the term that a server is in after its reply."""
+        call = handling.call
+        if call.term is None or not (call.leadership or call.ballot):
+            return  # only the requests of leaders and candidates carry a term that the receiver must adopt
+        if handling.reply_term is not None and handling.reply_term > call.term:
+            term = handling.reply_term
+        elif handling.is_accepted:
+            term = call.term
+        else:
+            return  # a refusal may only echo the term of its request
+        if term > self.reached[call.target].term:
+            self.reached[call.target] = ReachedTerm(term, self._reader.now)
+
+    def on_applied(self, event: Applied | SnapshotApplied | SnapshotTaken) -> None:
+        """Note an index that a service has."""
+        if event.index > self.applied.get(event.server, 0):
+            self.applied[event.server] = event.index
+
+    def on_created(self, event: ServerCreated) -> None:
+        """Note a start or a restart."""
+        self.has_restarts = self.has_restarts or event.incarnation > 1
+
+    def on_crashed(self, event: ServerCrashed) -> None:
+        """Forget the server's term, which it may not have saved."""
+        self.reached.pop(event.server, None)
+
+
+# In which term a server proves itself to be, by what it says and does.
+#
+# A request may have been made long before it is sent, and a refusal may echo the term of its request. Neither is taken
+# for more than it says.
+
+
+class TermEvidence(msgspec.Struct, frozen=True, gc=False):
+    """A server was in a term.
+
+    Attributes:
+        by: The event that shows it.
+        words: What it did, to be completed from the event.
+        is_promise: Whether others build on it: a vote, an acknowledgement, or that it leads.
+    """
+
+    server: int
+    term: int
+    by: Event
+    words: str
+    is_promise: bool = False
+
+    @property
+    def action(self) -> str:
+        """By what it showed that, in words: ``became a candidate``."""
+        message = message_name(self.by.method) if isinstance(self.by, RpcSent | RpcReplied) else ""
+        return self.words.format(self.by, message=message)
+
+
+def term_shown(event: Event, call: Call | None, handling: Handling | None) -> TermEvidence | None:
+    """Return what an event proves about a server's term. ``call`` and ``handling`` are those of the event."""
+    if type(event) is RpcSent:
+        return None if call is None else _by_request(event, call)
+    if type(event) is RpcReplied:
+        return None if handling is None else _by_reply(event, handling)
+    if type(event) is StateRead:
+        words = "answered get_state() as leader" if event.leader else "answered get_state()"
+        return TermEvidence(event.server, event.term, event, words)
+    if type(event) is Started and event.accepted:
+        return TermEvidence(event.server, event.term, event, "accepted a command")
+    return None
+
+
+def _by_request(event: RpcSent, call: Call) -> TermEvidence | None:
+    if call.leadership is not None:
+        return TermEvidence(call.source, call.leadership[1], event, "sent {message} as leader", True)
+    if call.ballot is not None:
+        return TermEvidence(call.source, call.ballot.term, event, "became a candidate")
+    return None
+
+
+def _by_reply(event: RpcReplied, handling: Handling) -> TermEvidence | None:
+    call, term = handling.call, handling.reply_term
+    if term is None or call.term is None or not (call.leadership or call.ballot):
+        return None  # a PreVote or a probe shows nothing, nor does its reply
+    if term > call.term:  # the caller reads a higher term as a refusal, whatever else the reply says
+        return TermEvidence(call.target, term, event, "answered an older {message}")
+    if term < call.term:
+        # Some Rafts fill in the reply before they adopt the request's term. They were in the reply's term then.
+        # But 0 may be a field that was never set, and some refusals carry the term of a log entry.
+        is_own_term = term > 0 and (call.is_snapshot or handling.is_accepted)
+        return TermEvidence(call.target, term, event, "answered {message}") if is_own_term else None
+    if not handling.is_accepted:
+        return None
+    words = "voted for server {0.source}" if call.ballot else "accepted server {0.source} as leader"
+    return TermEvidence(call.target, term, event, words, True)

@@ -11,7 +11,7 @@ from types import FrameType, ModuleType
 
 from raftkit.errors import ContractError
 from raftkit.simulator import Refused
-from raftkit.support.installing import install_command
+from raftkit.support.installation import install_command
 from raftkit.support.paths import is_harness_frame, is_library_file
 from raftkit.worlds.app._getters import TITLES, Getters, StateReading
 from raftkit.worlds.app._variables import AppVariable, AppVariables

@@ -11,8 +11,7 @@ from raftkit.simulator import LogRecord, Refused, Task, TaskKilled
 from raftkit.support.own_errors import observer
 from raftkit.support.paths import is_library_file
 from raftkit.worlds.app import _mistakes
-from raftkit.worlds.app._client import AppClient
-from raftkit.worlds.app._client_programs import ClientPrograms
+from raftkit.worlds.app._client import AppClient, ClientPrograms
 from raftkit.worlds.app._getters import Getters, StateReading
 from raftkit.worlds.app._machine import AppMachine, last_place
 from raftkit.worlds.app._network import AppLinks, AppNetwork

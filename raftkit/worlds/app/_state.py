@@ -7,21 +7,20 @@ they are *settled*: each thread that has changed one has ended, or waits for som
 
 from collections import deque
 from collections.abc import Callable
+from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from raftkit.contract import ApplyMsg
 from raftkit.simulator import HELD_UP, INTERRUPTED, SLEEP, BaseLock, Task, Wait
 from raftkit.support.own_errors import observer
-from raftkit.trace.messages import number
+from raftkit.trace.messages import MessageKind, accepted_term, kind_of, number
 from raftkit.worlds.app import _mistakes
-from raftkit.worlds.app._dummy_entries import DummyEntries
 from raftkit.worlds.app._getters import Getters, StateReading
 from raftkit.worlds.app._log_check import LogCheck
 from raftkit.worlds.app._machine import AppMachine
-from raftkit.worlds.app._shown_state import ShownStateCheck
 from raftkit.worlds.app._views import kind_of_request
 from raftkit.worlds.app._words import command_of, find_word
-from raftkit.worlds.app._wrong_variables import WrongVariables
+from raftkit.worlds.app._wrong_variables import GETTER_LAG_NS, WrongVariables
 from raftkit.worlds.python._calls import spawn
 
 MOST_LOOP_STEPS = 50
@@ -215,3 +214,123 @@ class AppState:
         while self._committed:
             self._server.apply_ch.put(self._committed[0])
             self._committed.popleft()
+
+
+# Finds the entry that only marks a heartbeat, as in ``entries=[Entry(term, key="heartbeat")]``.
+#
+# No log has it, so the oracles must not take it for the entry behind ``prev_log_index``. It looks like a no-op. But a
+# leader cannot send no-ops of its term at more indexes than it has added to its own log.
+
+
+@dataclass(slots=True)
+class _TermEntries:
+    """What a server has added to its log in one term, up to the position ``end``."""
+
+    end: int
+    no_ops: int = 0
+    commands: int = 0
+    sent_no_ops: set[int] = field(default_factory=set)
+
+
+class DummyEntries:
+    """Compares the requests of one incarnation with its log."""
+
+    def __init__(self, first: StateReading) -> None:
+        self._terms = {first.term: _TermEntries(first.length)}
+        self._length = first.length
+        self._began_empty = first.length == 0
+        self._may_hide_words = True  # a request may encode its commands, so that they look like no-ops
+
+    def on_reading(self, now: StateReading) -> None:
+        """Count the new entries."""
+        added = self._terms.setdefault(now.term, _TermEntries(self._length))
+        words = [*map(find_word, now.entries(added.end, now.length))]
+        added.no_ops += words.count(None)
+        added.commands += len(words) - words.count(None)
+        added.end = self._length = now.length
+
+    def without_dummy(self, view: Any, read: Callable[[], StateReading | None]) -> Any:
+        """Return the view of a request, with an empty list where it has a dummy."""
+        term, previous = number(view, "term"), number(view, "prev_index")
+        if term is None or (name := next((each for each in view if _are_entries(view[each])), None)) is None:
+            return view
+        # A leader may add a no-op and send it in one step.
+        if view[name][-1]["command"] is None and (now := read()) is not None:
+            self.on_reading(now)
+        is_dummy = term in self._terms and self._is_dummy(view[name], term, previous)
+        return {**view, name: []} if is_dummy else view
+
+    def _is_dummy(self, entries: list[dict[str, Any]], term: int, previous: int | None) -> bool:
+        added = self._terms[term]
+        # A dummy may have no term. Neither has the placeholder of a log, but no entry lies before that.
+        may_send_placeholder = not self._began_empty and (previous is None or previous < 0)
+        terms = (term,) if may_send_placeholder else (term, 0)
+        numbered = enumerate(entries, (previous or 0) + 1)
+        no_ops = {index for index, entry in numbered if entry["command"] is None and entry["term"] in terms}
+        stored = added.no_ops + (added.commands if self._may_hide_words else 0)
+        is_one_too_many = bool(no_ops - added.sent_no_ops) and len(added.sent_no_ops) >= stored
+        is_dummy = len(entries) == 1 and is_one_too_many
+        if is_dummy or any(entry["command"] is not None for entry in entries):
+            self._may_hide_words = False
+        if not is_dummy:
+            added.sent_no_ops |= no_ops
+        return is_dummy
+
+
+def _are_entries(value: Any) -> bool:
+    return (
+        type(value) is list
+        and bool(value)
+        and all(type(each) is dict and each.keys() == {"term", "command"} for each in value)
+    )
+
+
+# Compares the term and the role that a test asks for with those that the server's own messages have shown.
+#
+# A variable can change and still be the wrong one, such as a ``term`` that counts only the server's own elections.
+
+
+class ShownStateCheck:
+    """Only AppendEntries and its acceptance show a term: a ballot may be a PreVote for one that never comes."""
+
+    def __init__(self, server: AppMachine) -> None:
+        self._server = server
+        self._highest_read_term = 0
+        self._shown_term = 0
+        self._stood_in_term: int | None = None
+        self._led_term: int | None = None
+        self._first_append_ns = self._last_append_ns = 0
+
+    def on_reading(self, now: StateReading) -> None:
+        """A term that falls is a bug of the app, so the highest one counts."""
+        self._highest_read_term = max(self._highest_read_term, now.term)
+
+    def on_request(self, title: str, view: Any) -> None:
+        """Take in a request of this server."""
+        kind, term = kind_of_request(title, view), number(view, "term")
+        if kind is MessageKind.REQUEST_VOTE:
+            self._stood_in_term = term
+        elif kind is MessageKind.APPEND_ENTRIES and term is not None and term == self._stood_in_term:
+            self._shown_term = term
+            self._last_append_ns = self._server.world.kernel.now_ns
+            if term != self._led_term:
+                self._led_term, self._first_append_ns = term, self._last_append_ns
+
+    def on_reply(self, request_title: str, view: Any) -> None:
+        """Take in a reply of this server."""
+        if kind_of(request_title) is MessageKind.APPEND_ENTRIES:
+            self._shown_term = accepted_term(view) or self._shown_term
+
+    def check(self, getters: Getters, settled: StateReading) -> None:
+        """Report a contradicted variable, before the test judges its value."""
+        shared = self._server.shared
+        if self._shown_term > self._highest_read_term:
+            fact = f"it is {settled.term} after this server has sent term {self._shown_term}"
+            self._server.report(_mistakes.contradicted_variable("term", getters, fact))
+        elif settled.term == self._led_term:
+            # Once the role has been right on any server, a follower that sends heartbeats has a bug.
+            shared.is_role_confirmed |= settled.is_leader
+            has_led_long = self._last_append_ns - self._first_append_ns >= GETTER_LAG_NS
+            if has_led_long and not shared.is_role_confirmed:
+                fact = "it shows no leader while this server sends AppendEntries"
+                self._server.report(_mistakes.contradicted_variable("is_leader", getters, fact))

@@ -10,14 +10,29 @@ the same for all labs, and compiled once (``_shared_modules.py``). Only what nee
 """
 
 from raftkit.worlds.go._build import build, build_instrumented, build_probed, run_build, try_build
-from raftkit.worlds.go._cache import build_notes, cached, keep_in_cache, library_mark
+from raftkit.worlds.go._cache import (
+    SOURCE_NAMES,
+    BuildInputs,
+    build_from_one_source,
+    build_notes,
+    cached,
+    keep_in_cache,
+    library_mark,
+)
 from raftkit.worlds.go._crash_dump import own_goroutines
 from raftkit.worlds.go._fake_dates import with_virtual_times, without_fake_date
 from raftkit.worlds.go._flags import NOT_OPTIMIZED, debugger_flags, program_flags, recorder_flags
 from raftkit.worlds.go._go_command import build_settings, cache, require_c_compiler
 from raftkit.worlds.go._gob_caches import share_gob_engines
-from raftkit.worlds.go._inputs import SOURCE_NAMES, BuildInputs, build_from_one_source
-from raftkit.worlds.go._inspector import FileRole, inspect_module
+from raftkit.worlds.go._helpers import FileRole, inspect_module
+from raftkit.worlds.go._instrumenting import (
+    FIELDS_OF_ALL,
+    NO_SERVERS,
+    RECORDED_SERVERS,
+    ProbeSite,
+    put_probes,
+    put_taps,
+)
 from raftkit.worlds.go._isolated_process import RESERVED_BYTES, IsolatedGoProcess
 from raftkit.worlds.go._lab_files import (
     DATA_LIMITS,
@@ -41,16 +56,20 @@ from raftkit.worlds.go._patched_stdlib import (
     patch_virtual_time,
 )
 from raftkit.worlds.go._plain_go_test import go_test_warnings
-from raftkit.worlds.go._probes import ProbeSite, put_probes
-from raftkit.worlds.go._process import Delays, GoProcess, limits_for, runtime_settings
+from raftkit.worlds.go._process import (
+    Delays,
+    GoProcess,
+    RecordedGoProcess,
+    forget_recorded_processes,
+    limits_for,
+    runtime_settings,
+)
 from raftkit.worlds.go._reader import built_edition, go_reader
-from raftkit.worlds.go._recorded_process import RecordedGoProcess, forget_recorded_processes
-from raftkit.worlds.go._refusals import refusal
+from raftkit.worlds.go._refusals import refusal, unusable_for_snapshots, unusable_method
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._shared_modules import put_injected_pauses, recording_module
 from raftkit.worlds.go._source import GoSource
 from raftkit.worlds.go._survey import Survey
-from raftkit.worlds.go._tapping import FIELDS_OF_ALL, NO_SERVERS, RECORDED_SERVERS, put_taps
 from raftkit.worlds.go._toolchain import (
     Toolchain,
     find_toolchain,
@@ -61,7 +80,6 @@ from raftkit.worlds.go._toolchain import (
     way_to_known_go,
     why_chosen,
 )
-from raftkit.worlds.go._unusable import unusable_for_snapshots, unusable_method
 from raftkit.worlds.go._world import GoWorld, InstrumentedGoWorld, RaceGoWorld
 
 __all__ = [

@@ -1,17 +1,18 @@
 """Builds and runs raftkit's own programs that work on the syntax of a lab. They run none of its code."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
+from enum import StrEnum
 from pathlib import Path
 from typing import TypeVar
 
 import msgspec
 
+from raftkit.course.go.syntax import GoFile
 from raftkit.errors import ContractError
 from raftkit.model import Clock, Limits
-from raftkit.worlds.go._cache import cached, own_source
+from raftkit.worlds.go._cache import BuildInputs, cached, own_source
 from raftkit.worlds.go._flags import program_flags
 from raftkit.worlds.go._go_command import build_folder, run_go
-from raftkit.worlds.go._inputs import BuildInputs
 from raftkit.worlds.go._isolated_build import run_helper
 from raftkit.worlds.go._modules import write_module
 from raftkit.worlds.go._patched_stdlib import SOURCE, patch_for_clock
@@ -116,3 +117,34 @@ def build_command(
     """Return the command that builds a package into a program."""
     flags = [*program_flags(toolchain, clock, race=race), "-overlay", str(overlay), "-modfile", str(mod)]
     return [toolchain.go, "build", *flags, *more_flags, "-o", str(built), f"./{package}"]
+
+
+class FileRole(StrEnum):
+    """Whose a file in a graded module is."""
+
+    OWN = "own"  # the submission's
+    GIVEN = "given"  # the course's, for labs to use: labrpc, the persister
+    TESTER = "tester"  # the course's tests, and what checks a lab for them
+
+
+def inspect_module(
+    toolchain: Toolchain, root: Path, module: str, files: Iterable[tuple[GoFile, FileRole]], *, isolate: bool
+) -> list[tuple[str, str, int]] | None:
+    """Return what the submission's files do, each with a path in the module and a line. Go must build all the files.
+
+    Return None if they need more time or memory than the inspector has.
+
+    Raises:
+        ContractError: The inspector cannot be built.
+        MachineFault: The machine has stopped it.
+    """
+    rows = [
+        (file.path.relative_to(root).as_posix().encode(errors="replace").decode(), file.text, role)
+        for file, role in files
+    ]
+    program = build_helper(toolchain, "inspector")
+    request = {"module": module, "files": rows}
+    try:
+        return ask_helper(program, request, list[tuple[str, str, int]], isolate=isolate)
+    except ContractError:
+        return None

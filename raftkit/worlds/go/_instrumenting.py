@@ -1,21 +1,55 @@
-"""An instrumented world's build: the lab's package as ``source/rewriter`` rewrites it, with ``source/recorder``."""
+"""The builds whose source a tool rewrites: of an instrumented world, of a tapped run, and for a debugger."""
 
-from collections.abc import Collection, Sequence
+import json
+import re
+from collections.abc import Collection, Iterable, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
 import msgspec
 
 from raftkit.contract import Location
-from raftkit.course.go.course_files import TESTER_PACKAGES, is_for_tests, with_imported
+from raftkit.course.forks import fork_of
+from raftkit.course.go.course_files import (
+    TESTER_PACKAGES,
+    is_course_file,
+    is_for_tests,
+    is_network,
+    with_imported,
+)
 from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import package_files
+from raftkit.course.tester_functions import TAPPED, usual_names
+from raftkit.support.explaining_limits import MOST_FIELD_CALLS
 from raftkit.worlds.go._helpers import ask_helper, build_helper, put_source
-from raftkit.worlds.go._overlay import module_of
+from raftkit.worlds.go._our_source import our_source
+from raftkit.worlds.go._overlay import DRIVER, module_of
 from raftkit.worlds.go._replacements import Replacements
-from raftkit.worlds.go._shared_modules import RECORDER, recording_module
+from raftkit.worlds.go._shared_modules import DRIVER_MODULE, RECORDER, TAPS, recording_module
 from raftkit.worlds.go._survey import Survey
+from raftkit.worlds.go.loop_turns import TIMING
 from raftkit.worlds.messages import SourceLoaded
+
+RECORDED_SERVERS = "RAFTKIT_WATCHED"
+"""This variable says which calls of Make the recorder follows: ``all``, or their numbers, as in ``,0,1,2,``."""
+NO_SERVERS = "none"
+"""With this value, the taps also leave out what no oracle reads: prints, the test's lines, and the final stacks."""
+FIELDS_OF_ALL = f"fields:{MOST_FIELD_CALLS}"
+"""The same, but the fields of all Rafts are recorded, without their statements, up to that call."""
+_START = """package {package}
+
+import ("os"; "testing"; "{taps}")
+
+func init() {{
+	taps.Start(testing.RaftkitTaps, os.Getenv("{variable}"), {has_number})
+	testing.RaftkitOnFailure = taps.End
+	before := testing.RaftkitOnTimeout
+	testing.RaftkitOnTimeout = func() {{ taps.End(); before() }}
+}}
+"""
+"""The taps may not import testing themselves: labrpc would then be initialized later."""
+PROBES = f"{DRIVER}/raftkit"
+"""In Delve and in editors, its variables have names such as ``raftkit.Servers``."""
 
 
 def put_instrumented_package(
@@ -97,3 +131,109 @@ class _Result(NamedTuple):
 
     files: list[tuple[str, list[msgspec.Raw], bytes]]
     tables: str
+
+
+def put_taps(
+    seen: Replacements,
+    survey: Survey,
+    files: Sequence[Path],
+    raft: Location,
+    *,
+    records: bool = True,
+    records_service: bool = False,
+) -> list[SourceLoaded]:
+    """Tap the files of a test program, and let the recorder follow its Raft. Return the recorded files and their sites.
+
+    Without ``records``, the statements of Raft stay as they are, and no file is recorded. With ``records_service``,
+    the recorder follows the service of every server instead.
+
+    Raises:
+        ContractError: The files cannot be rewritten.
+    """
+    root = survey.root
+    fork = fork_of(raft.path.parent)
+    in_raft = survey.reader_of(seen).files(package_files(raft.path.parent))
+    testers = [file.path for file in in_raft if is_for_tests(file)]
+    of_raft = [file.path for file in in_raft if file.path not in testers and seen.read(file.path)]
+    unrecorded = testers if records else [*testers, *of_raft]
+    service = service_files(seen, survey, survey.package, raft) if records_service else None
+    clauses = (file.clause for file in survey.reader.test_files(survey.package))
+    test_package = next(clause.value.removesuffix("_test") for clause in clauses if clause) + "_test"
+    sources = put_instrumented_package(
+        seen,
+        survey,
+        raft,
+        tables_file=survey.package / "raftkit_tables_test.go",
+        tables_package=test_package,
+        unrecorded=unrecorded,
+        service=service,
+    )
+    texts = {file: text for file in files if (text := seen.read(file))}
+    networks = set(filter(is_network, {file.parent for file in texts}))
+
+    def package(file: Path) -> str:
+        return "raft" if file in of_raft else "labrpc" if file.parent in networks else ""
+
+    rows = [(file.relative_to(root).as_posix(), text, package(file)) for file, text in texts.items()]
+    request = {
+        "taps": TAPS,
+        "files": rows,
+        "names": fork.names,
+        "tapped": list(TAPPED.items()),
+        "usual_names": usual_names(),
+    }
+    tapped = ask_helper(build_helper(survey.toolchain, "tapper"), request, list[str], isolate=survey.isolate)
+    for (file, text), new in zip(texts.items(), tapped, strict=True):
+        if new != text:
+            seen.put(file, new)
+    has_number = json.dumps(fork.state_has_number)
+    start = _START.format(package=test_package, taps=TAPS, variable=RECORDED_SERVERS, has_number=has_number)
+    seen.put(survey.package / "raftkit_taps_test.go", start)
+    return sources
+
+
+class ProbeSite(NamedTuple):
+    """A statement with its body, or a whole function if ``is_entry``. ``file`` is the path from the module's root."""
+
+    file: str
+    line: int
+    last_line: int
+    function: str
+    is_entry: bool
+
+
+def put_probes(seen: Replacements, survey: Survey, files: Iterable[GoFile]) -> list[ProbeSite]:
+    """Let the program stop before any statement in those files that are the user's own; return these statements.
+
+    Raises:
+        ContractError: The files cannot be rewritten.
+    """
+    root, probes = survey.root, f"{survey.name}/{PROBES}"
+    own = [file.path for file in files if _is_own(file, seen, root)]
+    rows = [(file.relative_to(root).as_posix(), seen.read(file)) for file in own]
+    prober, request = build_helper(survey.toolchain, "prober"), {"probes": probes, "files": rows}
+    texts, sites = ask_helper(prober, request, tuple[list[str], list[ProbeSite]], isolate=False)
+    for file, text in zip(own, texts, strict=True):
+        seen.put(file, text.replace("raftkitLoop.Turn(", f"{TIMING}.Turn(&raftkitLoop, "))
+    put_source(seen, root / PROBES, "probes", "raftkit")
+    taps = recording_module().folder / "taps"
+    for folder, name in ((root / DRIVER, "world.go"), (taps, "taps.go"), (root / TIMING, "timing.go")):
+        if seen.added_to(folder):
+            text = our_source(f"debugged/{name}", "", {"DRIVER": DRIVER_MODULE, "PROBES": probes})
+            seen.put(folder / "debugged.go", text + _hidden_from_step(folder, map(seen.read, own)))
+    return sites
+
+
+def _hidden_from_step(package: Path, texts: Iterable[str]) -> str:
+    """Rename those functions of ours that the user's files call: Delve steps over the runtime's private functions."""
+    name = package.name.removeprefix("raftkit_")
+    called = sorted({each for text in texts for each in re.findall(rf"\braftkit_{name}\.(\w+)\(", text)})
+    return "".join(f"\n//go:linkname {each} runtime.raftkit_{name}_{each}\n" for each in called)
+
+
+def _is_own(file: GoFile, seen: Replacements, root: Path) -> bool:
+    """raftkit only inserts text within lines. So a file with another number of lines is hidden or replaced."""
+    path = file.path
+    if is_for_tests(file) or is_course_file(path.relative_to(root).as_posix()) or is_network(path.parent):
+        return False
+    return seen.read(path).count("\n") == file.text.count("\n") > 0

@@ -5,7 +5,7 @@ from pathlib import Path
 
 from raftkit.contract import Location
 from raftkit.course.forks import CourseFork, fork_of
-from raftkit.course.go.functions import find_function, signature
+from raftkit.course.go.persister import find_function, signature
 from raftkit.course.go.syntax import GoField, GoFile
 from raftkit.errors import ContractError
 

@@ -16,11 +16,10 @@ from pathlib import Path
 import msgspec
 
 from raftkit.contract import Edition, Location, edition_of
-from raftkit.course.go.reader import WITHOUT_GO, GoReader
 from raftkit.course.go.syntax import GoFile
-from raftkit.course.go.text import LARGEST_BYTES
+from raftkit.course.go.text import LARGEST_BYTES, WITHOUT_GO, GoReader
 from raftkit.errors import ContractError
-from raftkit.worlds.go._cache_size import ANSWERS
+from raftkit.worlds.go._cache import ANSWERS
 from raftkit.worlds.go._go_command import cache, replace_in_cache
 from raftkit.worlds.go._helpers import TOOL_BASE, ask_helper, build_helper
 from raftkit.worlds.go._patched_stdlib import SOURCE

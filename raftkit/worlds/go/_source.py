@@ -15,9 +15,15 @@ from raftkit.course.go.course_files import DAEMONS
 from raftkit.course.go.text import TEST_DATA, package_files, read_text, source_files
 from raftkit.course.tester_functions import may_be_daemon
 from raftkit.errors import RaftkitError
-from raftkit.worlds.go._cache import own_source
+from raftkit.worlds.go._cache import (
+    BuildInputs,
+    build_from_one_source,
+    name_for,
+    own_source,
+    package_inputs,
+    states_of,
+)
 from raftkit.worlds.go._go_command import build_folder, build_settings, cache
-from raftkit.worlds.go._inputs import BuildInputs, build_from_one_source, name_for, package_inputs, states_of
 from raftkit.worlds.go._isolated_build import is_inside, refuse_outside_files
 from raftkit.worlds.go._overlay import module_of
 from raftkit.worlds.go._survey import Survey

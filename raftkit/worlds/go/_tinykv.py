@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from raftkit.contract import Location
-from raftkit.course.go.reader import GoReader
+from raftkit.course.go.text import GoReader
 from raftkit.course.tinykv import is_unwritten
 from raftkit.errors import ContractError
 from raftkit.support.paths import impls_dir

@@ -13,8 +13,8 @@ from pathlib import Path
 from raftkit.course.editions import is_package
 from raftkit.course.go.course_files import is_harness, is_network
 from raftkit.course.go.locks import FOR_READING, Locks, held_locks
-from raftkit.course.go.reader import GoReader
 from raftkit.course.go.syntax import GoName
+from raftkit.course.go.text import GoReader
 from raftkit.model import Failure
 
 KIND, HEADING = "DataRace", "WARNING: DATA RACE"

@@ -46,7 +46,7 @@ from raftkit.worlds.messages import (
 )
 from raftkit.worlds.messages import Answer as AnswerGiven
 from raftkit.worlds.program import _messages as said
-from raftkit.worlds.program._lines import LineProcess, Nonsense
+from raftkit.worlds.program._process import LineProcess, Nonsense
 
 US = 1_000
 """Nanoseconds in a microsecond, in which programs count time."""

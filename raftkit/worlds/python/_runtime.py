@@ -8,11 +8,11 @@ import msgspec
 
 from raftkit.contract import Location
 from raftkit.model import Instrumentation
-from raftkit.model.log_levels import LogLevel
+from raftkit.model.log_topics import LogLevel
 from raftkit.simulator import BoundedRandom, Kernel, Task, make_locks, random_stream
 from raftkit.simulator.race import SyncPoint, ThreadMonitor
 from raftkit.worlds.messages import MOST_WAITING_LINES, Answer, ApplyMessage, LogLine, RpcReply, RpcRequest
-from raftkit.worlds.python._file_use import FileUse
+from raftkit.worlds.python._current_folder import FileUse
 from raftkit.worlds.python._server import Server
 from raftkit.worlds.python._server_log import ServerLog
 

@@ -8,7 +8,7 @@ import msgspec
 
 from raftkit.contract import Location
 from raftkit.model import Instrumentation
-from raftkit.model.log_levels import LogLevel
+from raftkit.model.log_topics import LogLevel
 from raftkit.simulator import (
     ChosenDraws,
     Kernel,

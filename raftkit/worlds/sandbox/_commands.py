@@ -10,9 +10,8 @@ from contextlib import suppress
 from raftkit.model import Limits
 from raftkit.support.processes.own_work import own_work
 from raftkit.support.processes.stats import ProcessSample
-from raftkit.worlds.sandbox._locked_process import LockedProcess
 from raftkit.worlds.sandbox._spawn_request import FOLDER_FILES, SpawnRequest
-from raftkit.worlds.sandbox._zygote_client import Files
+from raftkit.worlds.sandbox._zygote_client import Files, LockedProcess
 
 LOOK_SECONDS = 0.5
 MOST_OUTPUT_BYTES = 1 << 16

@@ -7,7 +7,7 @@ import msgspec
 
 from raftkit.contract import DataModel, Location, Service
 from raftkit.model import Instrumentation, Limits
-from raftkit.model.log_levels import LogLevel
+from raftkit.model.log_topics import LogLevel
 
 ADDRESS_FACTOR = 4
 """Address space that a world may add, in times of its memory limit: growth in small steps is measured."""

@@ -15,7 +15,7 @@ from weather import (
     run,
 )
 
-from raftkit.cluster.clients._state_machine import Replica
+from raftkit.cluster.clients._workload import Replica
 from raftkit.linearizability import HistoryRecorder, Outcome
 from raftkit.trace import OperationCalled, OperationReturned, SnapshotApplied, SnapshotTaken
 

@@ -4,7 +4,7 @@ import pytest
 from weather import gets_past_the_log, leaders_cut_off, run
 
 from raftkit.explain.failure import from_trace
-from raftkit.report.log_view.step_lines import step_line
+from raftkit.report.log_view.events_to_lines import step_line
 from raftkit.trace import Event, OperationCalled, OperationReturned
 
 

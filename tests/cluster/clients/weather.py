@@ -9,7 +9,7 @@ from unittest.mock import patch
 
 from raftkit.cluster import Cluster, ClusterOptions, Simulation
 from raftkit.cluster.clients import Workload
-from raftkit.cluster.clients._client import Client
+from raftkit.cluster.clients._workload import Client
 from raftkit.cluster.raft_group import RaftGroup, ServiceOptions
 from raftkit.cluster.raft_group._applied_logs import AppliedLogs
 from raftkit.contract import locate

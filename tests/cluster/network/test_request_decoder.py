@@ -5,7 +5,7 @@ from random import Random
 import msgspec
 import pytest
 
-from raftkit.cluster.network._request_decoder import MOST_LISTS, RequestDecoder
+from raftkit.cluster.network._name_translation import MOST_LISTS, RequestDecoder
 from raftkit.trace import decode_for_display
 from raftkit.trace.entry_cache import EntryCache
 

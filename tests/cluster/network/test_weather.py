@@ -4,7 +4,7 @@ import pytest
 from network_fakes import Net
 
 from raftkit.cluster.network import Weather
-from raftkit.cluster.network._delays import CALM_MS, LATE, ROUGH_MS, TWICE, VERY_LATE, VERY_LATE_MS
+from raftkit.cluster.network._message_faults import CALM_MS, LATE, ROUGH_MS, TWICE, VERY_LATE, VERY_LATE_MS
 from raftkit.trace import RpcDelayed, RpcDuplicated
 
 pytestmark = pytest.mark.slow

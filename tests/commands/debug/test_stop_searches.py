@@ -7,7 +7,7 @@ from random import Random
 import msgspec
 import pytest
 
-from raftkit.commands.debug.probe_files import statement_at
+from raftkit.commands.debug.dry_run import statement_at
 from raftkit.commands.debug.python_session import choose_visit
 from raftkit.commands.debug.searches import END_OF_RUN, DebugOptions, StopSearch, searches_for
 from raftkit.model import (

@@ -12,7 +12,7 @@ from runner_children import runner_children
 from waiting import children, is_alive, wait_for
 
 from raftkit.cli.commands import run
-from raftkit.commands.shrink.tree_runner import TreeRunner
+from raftkit.commands.shrink.candidate_check import TreeRunner
 from raftkit.model import Verdict
 
 pytestmark = pytest.mark.slow

@@ -7,7 +7,7 @@ import pytest
 
 from raftkit.cli.commands import run
 from raftkit.commands.explore.bounds import ALL, Bounds
-from raftkit.commands.explore.drawn_timeouts import find_other_timeouts
+from raftkit.commands.explore.fault_moments import find_other_timeouts
 from raftkit.commands.explore.planned_run import Story
 from raftkit.model import MS
 from raftkit.support.paths import impls_dir

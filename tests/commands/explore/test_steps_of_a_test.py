@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 
 from raftkit.cli.commands import run
+from raftkit.commands.explore.bounds import UNSUITABLE_STEPS, steps_of
 from raftkit.commands.explore.fault_moments import find_strikes
 from raftkit.commands.explore.planned_run import Story
-from raftkit.commands.explore.suitable_test import UNSUITABLE_STEPS, steps_of
 from raftkit.commands.shrink.suite_tree import suite_text, the_test
 from raftkit.contract import locate
 from raftkit.explain.server_names import short_headline
@@ -181,5 +181,5 @@ def test_every_fault_of_a_test_is_known() -> None:
     """But for crashes, which are steps of the lab's own tests."""
     faults = {name for name, cls in STEPS.items() if issubclass(cls, FaultStep)}
     assert faults - {"crash"} <= UNSUITABLE_STEPS.keys() <= STEPS.keys(), (
-        "add each new fault to UNSUITABLE_STEPS in raftkit/commands/explore/suitable_test.py"
+        "add each new fault to UNSUITABLE_STEPS in raftkit/commands/explore/bounds.py"
     )

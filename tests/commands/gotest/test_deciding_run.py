@@ -8,15 +8,13 @@ import pytest
 from raftkit.model import INVARIANT_VIOLATION, SECOND, Clock, Failure, Limits, RunMode, Verdict
 from raftkit.model.harshness import Harshness
 from raftkit.runner.gotest.build import BuiltProgram
-from raftkit.runner.gotest.deciding_run import SeedRuns
-from raftkit.runner.gotest.harsh import excused, proves_bug
+from raftkit.runner.gotest.deciding_run import ForRuleCheck, SeedRuns, excused, proves_bug
 from raftkit.runner.gotest.process import GoTestProgram
-from raftkit.runner.gotest.purpose import ForRuleCheck
 from raftkit.runner.gotest.rule_checker import RuleChecker
 from raftkit.runner.gotest.rule_findings import RuleCheck
 from raftkit.runner.gotest.single_run import GoTestRun
 from raftkit.runner.gotest.verdict import Ending
-from raftkit.runner.purpose import ForFinding, ForVariation, ForVerdict
+from raftkit.runner.request import ForFinding, ForVariation, ForVerdict
 
 LATE = Ending(Verdict.FAILED, Failure(kind="TestFailed", summary="one(1) failed to reach agreement"))
 RACE = Ending(Verdict.FAILED, Failure(kind="DataRace", summary="two writes"))

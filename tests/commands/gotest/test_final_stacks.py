@@ -5,10 +5,10 @@ from types import SimpleNamespace
 import pytest
 
 from raftkit import trace
-from raftkit.course.go.reader import WITHOUT_GO
+from raftkit.course.go.text import WITHOUT_GO
 from raftkit.report.failure.failure_layout import code_lines
 from raftkit.runner.gotest.tracing.stacks import final_stacks, source_at
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 
 @pytest.mark.parametrize("shows_source", [True, False])

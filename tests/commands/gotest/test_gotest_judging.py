@@ -6,8 +6,8 @@ from go_reading import reader
 from raftkit.course.complaints import is_wrong_at_any_pace, kind_meant
 from raftkit.explain.standstill import who_stood_still
 from raftkit.model import SECOND, Failure
-from raftkit.runner.gotest.last_words import testers_last_words as last_words
 from raftkit.runner.gotest.tracing.judging import Judge
+from raftkit.runner.gotest.verdict import testers_last_words as last_words
 from raftkit.trace import (
     Applied,
     Connected,
@@ -23,7 +23,7 @@ from raftkit.trace import (
     TestEnded,
     Trace,
 )
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 BEGAN = TestBegan(0, 1, "T", "2B", 1, 3, "reliable", "plain")
 

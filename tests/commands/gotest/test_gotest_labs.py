@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.course.go.reader import WITHOUT_GO
+from raftkit.course.go.text import WITHOUT_GO
 from raftkit.errors import ContractError, SuiteError
 from raftkit.runner.gotest.build import Package
 from raftkit.runner.gotest.labs import find_package, labs_beside, names_a_lab, raft_beside

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from raftkit.commands.grade.execution.evidence import own_paths
-from raftkit.runner.gotest.history_pages import NOT_KEPT, with_kept_names
+from raftkit.runner.gotest.single_run import NOT_KEPT, with_kept_names
 from raftkit.runner.gotest.tracing import tracer
 
 PATTERNS = {

@@ -7,7 +7,7 @@ from packages import LAB, needs_go, results
 
 from raftkit.model import Failure
 from raftkit.runner.gotest.goroutines import Frame, Stack
-from raftkit.runner.gotest.nil_raft import NIL_RAFT, with_nil_raft
+from raftkit.runner.gotest.verdict import NIL_RAFT, with_nil_raft
 
 SNAPSHOT = Frame("Raft.Snapshot", "raft/raft.go:9", is_students=True)
 TESTER = Frame("config.applierSnap", "raft/config.go:220", is_students=False)

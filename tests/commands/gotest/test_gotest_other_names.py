@@ -13,7 +13,7 @@ from raftkit.course.go.command import packaged_go
 from raftkit.errors import ContractError
 from raftkit.model import SECOND, Limits
 from raftkit.runner.gotest.tracing import rule_check, taps
-from raftkit.runner.gotest.tracing.names import LabNames
+from raftkit.runner.gotest.tracing.tap_reader import LabNames
 from raftkit.runner.request import RunRequest
 from raftkit.runner.side_runs.learn_fields import Lessons
 from raftkit.support.paths import impls_dir

@@ -12,7 +12,7 @@ from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner.child.client import never_cancel
 from raftkit.runner.gotest.build import Package
 from raftkit.sessions.batch.plan.extra_runs import RefusedVotesRun
-from raftkit.sessions.gotest.suite_runs import SuiteRuns
+from raftkit.sessions.gotest.extra_run_worker import SuiteRuns
 
 pytestmark = [needs_go, pytest.mark.slow]
 HUNT = ["gotest", "TestInitialElection2A", "-n", "10", "--seed", "1", "-j", "1", "--calm"]

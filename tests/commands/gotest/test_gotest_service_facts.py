@@ -10,7 +10,7 @@ from raftkit.model.evidence import CallProgress, Evidence
 from raftkit.report.failure.short_failure import cause_and_code
 from raftkit.runner.gotest.go_test_output import read_output
 from raftkit.runner.gotest.traceable import early_stops, tracing_seconds
-from raftkit.runner.gotest.tracing.answers import with_unique_values
+from raftkit.runner.gotest.tracing.services import with_unique_values
 
 TAIL = "0123456789" * 8
 HANG = Failure(kind="TestLimitExceeded", summary="")

@@ -9,9 +9,9 @@ from packages import needs_go, results
 from raftkit_command import run_raftkit
 from test_gotest_failed_call import make_lab
 
-from raftkit.explain.instrumented.states import read_changes
-from raftkit.report.failure.service_field_listing import service_field_lines
-from raftkit.report.timeline._fields import fields_for_page
+from raftkit.explain.instrumented.field_changes import read_changes
+from raftkit.report.failure.field_listing import service_field_lines
+from raftkit.report.timeline._embedded_data import fields_for_page
 
 pytestmark = [needs_go, pytest.mark.slow]
 

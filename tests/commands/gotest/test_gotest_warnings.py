@@ -7,7 +7,7 @@ import pytest
 from packages import gotest, make_package, needs_go, results
 
 from raftkit.report.files.junit import junit_xml
-from raftkit.worlds.go._go_test_warnings import read_vet_complaints
+from raftkit.worlds.go._plain_go_test import read_vet_complaints
 
 pytestmark = [needs_go, pytest.mark.slow]
 

@@ -3,7 +3,7 @@
 import pytest
 
 from raftkit.model import SECOND
-from raftkit.runner.gotest.tracing.late_requests import Repeated, needed_request
+from raftkit.runner.gotest.tracing.fewer_pauses import Repeated, needed_request
 from raftkit.trace import ServerCrashed
 
 

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from raftkit import trace as t
 from raftkit.model import SECOND
-from raftkit.runner.gotest.tracing.stalls import find_stall, has_late_pause
+from raftkit.runner.gotest.tracing.rule_check import find_stall, has_late_pause
 
 SINCE, LATE = 10 * SECOND, 25 * SECOND
 ARGS = {"Term": 2, "PrevLogIndex": 0, "PrevLogTerm": 0, "Entries": [], "LeaderCommit": 0}

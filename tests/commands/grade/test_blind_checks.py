@@ -7,7 +7,7 @@ from grade_fakes import RUBRIC, FakePool, graded, hand_in_texts
 
 from raftkit.commands.grade.gradebook import Gradebook
 from raftkit.commands.grade.output import write_student
-from raftkit.commands.grade.output.question_lines import brief_lines
+from raftkit.commands.grade.output.summary import brief_lines
 
 NOT_UNDERSTOOD = {("ada", seed): "is not understood" for seed in range(10_000)}
 HEADING = "checks skipped data that raftkit cannot interpret"

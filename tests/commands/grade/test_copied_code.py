@@ -15,12 +15,13 @@ from small_course import make_course, write
 
 from raftkit.cli.commands import run
 from raftkit.commands.grade.rubric.reader import load_rubric
-from raftkit.commands.grade.submissions import shipped_solutions, similar_structures
-from raftkit.commands.grade.submissions.code_structure import structure_of
+from raftkit.commands.grade.submissions import same_code as shipped_solutions
+from raftkit.commands.grade.submissions import similar_structures
 from raftkit.commands.grade.submissions.delivery import read_delivery
+from raftkit.commands.grade.submissions.delivery_preview import first_syntax_error
 from raftkit.commands.grade.submissions.same_code import same_code, unchanged_handouts
+from raftkit.commands.grade.submissions.similar_structures import structure_of
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission, prepare
-from raftkit.commands.grade.submissions.syntax_errors import first_syntax_error
 from raftkit.course.go.text import built_files, without_comments
 from raftkit.support.paths import impls_dir
 

@@ -20,7 +20,7 @@ from raftkit.commands.grade.people.decisions import START, Decisions
 from raftkit.commands.grade.people.late_days import NO_LATE_RULE, LateRule
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.delivery import read_delivery
-from raftkit.commands.grade.submissions.delivery_receipts import utc_moment
+from raftkit.commands.grade.submissions.delivery_forms import utc_moment
 from raftkit.commands.grade.submissions.submission import Attempt, Person, Submission
 from raftkit.errors import SuiteError
 

@@ -17,9 +17,8 @@ from raftkit.commands.grade.gradebook import (
     Visibility,
 )
 from raftkit.commands.grade.gradescope_autograder import results_so_far
-from raftkit.commands.grade.output._gradescope import gradescope_results
-from raftkit.commands.grade.output._junit import junit_report
 from raftkit.commands.grade.output._tables import canvas_table, grades_table, moodle_table
+from raftkit.commands.grade.output._test_results import gradescope_results, junit_report
 from raftkit.model import Failure, Verdict
 
 FAILED = RunGrade(

@@ -9,11 +9,10 @@ from grade_fakes import RUBRIC, FakePool, Killed, graded, hand_in_texts
 
 from raftkit.commands.grade.execution.fingerprint import GradeError
 from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask
-from raftkit.commands.grade.output.question_lines import brief_lines
-from raftkit.commands.grade.output.summary import class_lines
+from raftkit.commands.grade.output.summary import brief_lines, class_lines
 from raftkit.commands.grade.results_folder import lock_results
 from raftkit.model import CHECKS, SIMULATOR_VERSION
-from raftkit.sessions.batch.record.folder_lock import FolderInUse
+from raftkit.sessions.batch.record.batch_folder import FolderInUse
 
 CLASS = {"alice": "fine", "bob": "wrong", "carl": "refused"}
 ENDS = {("bob", 1): "fails", ("bob", 3): "fails", ("bob", 4): "fails"}

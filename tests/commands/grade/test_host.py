@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from raftkit.commands.grade.execution import machine_health
-from raftkit.commands.grade.execution.machine_health import machine_problem, possible_machine_fault
+from raftkit.commands.grade.execution import worker
+from raftkit.commands.grade.execution.worker import machine_problem, possible_machine_fault
 from raftkit.model import Failure, Result, Verdict
 from raftkit.support.processes.abnormal_exit import killed
 
@@ -66,7 +66,7 @@ def test_what_a_host_can_have_done_is_doubted(result: Result) -> None:
 
 def test_a_host_in_good_health_has_no_ailment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """This one; its processor may be shared, so that a busy moment is not held against it."""
-    monkeypatch.setattr(machine_health, "STARVED_FACTOR", 1000.0)
+    monkeypatch.setattr(worker, "STARVED_FACTOR", 1000.0)
     assert machine_problem(tmp_path) == ""
 
 
@@ -82,6 +82,6 @@ def test_a_processor_that_is_not_given_to_us_is_an_ailment(
 ) -> None:
     """The wall's clock runs ten times as fast as the processor's."""
     clock = iter(range(10_000))
-    monkeypatch.setattr(machine_health.time, "perf_counter", lambda: 10.0 * next(clock))
-    monkeypatch.setattr(machine_health.time, "thread_time", lambda: 1.0 * next(clock))
+    monkeypatch.setattr(worker.time, "perf_counter", lambda: 10.0 * next(clock))
+    monkeypatch.setattr(worker.time, "thread_time", lambda: 1.0 * next(clock))
     assert "the processor is too busy" in machine_problem(tmp_path)

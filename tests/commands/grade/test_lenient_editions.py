@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftkit.commands.grade.questions._editions import lenient_editions
+from raftkit.commands.grade.questions._code import lenient_editions
 
 RAFT = """package raft
 type Raft struct{}

@@ -14,7 +14,7 @@ from small_course import write
 
 from raftkit.commands.grade.execution.fingerprint import GradeError
 from raftkit.commands.grade.gradebook import read_gradebook
-from raftkit.commands.grade.people.stamps import files_stamp
+from raftkit.commands.grade.people.decision_record import files_stamp
 from raftkit.commands.grade.submissions.archives import PackedFile
 from raftkit.commands.grade.submissions.submission import Attempt, Submission, submission_at
 from raftkit.errors import SuiteError
@@ -82,7 +82,7 @@ def test_what_tools_leave_in_a_submission_changes_no_stamp(tmp_path):
 
 
 def test_a_stamp_opens_no_link_and_nothing_beyond_the_limit(monkeypatch):
-    monkeypatch.setattr("raftkit.commands.grade.people.stamps.MOST_BYTES", 4)
+    monkeypatch.setattr("raftkit.commands.grade.people.decision_record.MOST_BYTES", 4)
     files = (
         PackedFile("a.py", pytest.fail, is_link=True),
         PackedFile("raft.py", lambda: BytesIO(b"code"), 4),

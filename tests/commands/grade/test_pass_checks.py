@@ -15,7 +15,7 @@ from raftkit.commands.grade.execution.worker import GradingOutcome
 from raftkit.commands.grade.gradescope_autograder import DeadlinePool
 from raftkit.commands.grade.grading import Grading
 from raftkit.commands.grade.output import write_class, write_student
-from raftkit.commands.grade.output.question_lines import brief_lines
+from raftkit.commands.grade.output.summary import brief_lines
 from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.submissions.delivery import read_delivery
 from raftkit.commands.grade.submissions.submission import Person

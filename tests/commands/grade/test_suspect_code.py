@@ -11,7 +11,7 @@ from raftkit.commands.grade.course_tests.handout import find_handout
 from raftkit.commands.grade.submissions.submission import prepare, submission_at
 from raftkit.course.go.text import LARGEST_BYTES
 from raftkit.errors import ContractError
-from raftkit.worlds.go import _inspector
+from raftkit.worlds.go import _helpers
 
 pytest.importorskip("go", reason="no Go toolchain here")
 
@@ -284,6 +284,6 @@ def test_code_that_stops_the_type_checker_is_named(tmp_path, monkeypatch):
     def give_up(*_, **__):
         raise ContractError("raftkit cannot read this package")
 
-    monkeypatch.setattr(_inspector, "ask_helper", give_up)
+    monkeypatch.setattr(_helpers, "ask_helper", give_up)
     (suspicion,) = suspicions(tmp_path, {})
     assert "could not read" in suspicion.what

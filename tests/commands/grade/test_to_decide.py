@@ -15,8 +15,7 @@ from grade_fakes import FakePool, hand_in_texts, prose_of
 
 from raftkit.cli.commands import run
 from raftkit.commands.grade.gradebook import read_gradebook
-from raftkit.commands.grade.output.question_lines import brief_lines
-from raftkit.commands.grade.output.summary import student_line
+from raftkit.commands.grade.output.summary import brief_lines, student_line
 from raftkit.commands.grade.people.decision_lines import yaml_text
 from raftkit.commands.grade.people.decisions import Decisions
 from raftkit.commands.grade.submissions.submission import Person, Submission

@@ -3,7 +3,7 @@
 import msgspec
 import pytest
 
-from raftkit.commands.grade.course_tests.unsent_commands import UnsentCommands
+from raftkit.commands.grade.course_tests.message_check import UnsentCommands
 from raftkit.runner.gotest.tracing import taps
 
 NETWORK = taps.Configured(0, "Reliable", [1, True])

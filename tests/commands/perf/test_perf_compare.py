@@ -6,8 +6,7 @@ from random import Random
 
 import pytest
 
-from raftkit.commands.perf.compare import FEWEST_SEEDS, LEVEL, compare, direction
-from raftkit.commands.perf.figures import Figures, Measurements
+from raftkit.commands.perf.compare import FEWEST_SEEDS, LEVEL, Figures, Measurements, compare, direction
 from raftkit.commands.perf.samples import RunSamples
 from raftkit.commands.perf.table import number_text
 

@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 from shrink_fakes import failing, tree
 
-from raftkit.commands.shrink import other_seeds
+from raftkit.commands.shrink import candidate_check
 from raftkit.commands.shrink.candidate_check import ShrinkTarget
-from raftkit.commands.shrink.output import keep_lines, page
+from raftkit.commands.shrink.session import keep_lines, page
 from raftkit.commands.shrink.suite_tree import the_test
 from raftkit.commands.suite_output import portable_message
 from raftkit.model import Failure, Limits, RunMode, Verdict
@@ -38,7 +38,7 @@ def survey(monkeypatch):
                     return sound(the_test(suite), request.seed)
                 return wrong(request)
 
-        monkeypatch.setattr(other_seeds, "TreeRunner", lambda jobs, should_stop: Runner(jobs))
+        monkeypatch.setattr(candidate_check, "TreeRunner", lambda jobs, should_stop: Runner(jobs))
         request = RunRequest(
             suite="/usr/2C.yaml",
             test="T",
@@ -47,7 +47,9 @@ def survey(monkeypatch):
             limits=Limits(),
             mode=RunMode(**mode),
         )
-        return other_seeds.survey_seeds(SMALLEST, ShrinkTarget(request=request, named=WRONG, sound=SOUND), 1)
+        return candidate_check.survey_seeds(
+            SMALLEST, ShrinkTarget(request=request, named=WRONG, sound=SOUND), 1
+        )
 
     return survey
 

@@ -10,7 +10,7 @@ from msgspec import structs
 from stress_fakes import asked, entry
 
 from raftkit.commands.gotest.report import OneSeedView
-from raftkit.commands.stress.json_report import stress_report
+from raftkit.commands.stress.command import stress_report
 from raftkit.model import Code, Failure, NotJudged, Result, Verdict
 from raftkit.report.ending import RunVerdict
 from raftkit.report.screen.console import ProgressLine
@@ -19,7 +19,7 @@ from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.sessions.batch.plan.batch_tests import name_tests
 from raftkit.sessions.batch.plan.seeds import Seeds
 from raftkit.sessions.batch.record.journal import JOURNAL_FILE, Entry, Journal, read_journal
-from raftkit.sessions.batch.record.run_folder import repeat_test
+from raftkit.sessions.batch.record.result_writer import repeat_test
 from raftkit.sessions.batch.tally.failure_groups import Tally
 from raftkit.sessions.batch.tally.progress import RunProgress
 from raftkit.sessions.batch.views.live_view import LiveView, PlainView, rows

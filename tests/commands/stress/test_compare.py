@@ -6,7 +6,7 @@ import pytest
 from stress_fakes import entry
 
 from raftkit.commands.bisect.compare import Comparison, NeighbourVerdict, VersionChange, fisher_exact
-from raftkit.commands.bisect.versions import version
+from raftkit.commands.bisect.session import version
 from raftkit.errors import RaftkitError
 from raftkit.model import Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature

@@ -4,8 +4,14 @@ from math import comb
 
 import pytest
 
-from raftkit.sessions.batch.tally.counts import RunCount, counts_table
-from raftkit.sessions.batch.tally.statistics import at_most, binomial_interval, percent, sentence
+from raftkit.sessions.batch.tally.counts import (
+    RunCount,
+    at_most,
+    binomial_interval,
+    counts_table,
+    percent,
+    sentence,
+)
 
 
 @pytest.mark.parametrize(

@@ -6,14 +6,13 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.commands.when_decided.continuations import FEWEST_RUNS, Continuations, TooExpensive
-from raftkit.commands.when_decided.search import SAMPLE
+from raftkit.commands.when_decided.search import FEWEST_RUNS, SAMPLE, Continuations, TooExpensive
 from raftkit.errors import RaftkitError
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
-from raftkit.runner.purpose import Continuation, ForVariation
 from raftkit.runner.repeating.recipe import SavedFailure
+from raftkit.runner.request import Continuation, ForVariation
 from raftkit.sessions.saved.replay import ReplayPlan
 from raftkit.simulator import Pauses, changeable_chance, random_stream
 from raftkit.trace import Logged, read_trace

@@ -3,11 +3,10 @@
 from pathlib import Path
 
 from raftkit.commands.zoo.columns import COLUMNS
-from raftkit.commands.zoo.markdown import page
+from raftkit.commands.zoo.markdown import page, problem_lines, summary, table
 from raftkit.commands.zoo.matrix import Cell, KillMatrix, cell
 from raftkit.commands.zoo.mutants import Detection, Mutant
 from raftkit.commands.zoo.run_journal import MutantTestRun
-from raftkit.commands.zoo.summary import problem_lines, summary, table
 from raftkit.model import SECOND, Verdict
 
 LAB, ORACLES = COLUMNS["lab"], COLUMNS["oracles"]

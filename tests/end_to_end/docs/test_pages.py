@@ -85,7 +85,7 @@ def test_files_that_are_named_exist(page: Path) -> None:
 def test_files_that_a_package_names_exist() -> None:
     texts = (file.read_text() for file in ROOT.glob("raftkit/**/__init__.py"))
     names = re.findall(r"``((?:raftkit|docs|tests)/[\w/.]+)``", "".join(texts))
-    assert "raftkit/report/failure/wait_rows.py" in names
+    assert "raftkit/report/failure/rows.py" in names
     assert [name for name in names if not (ROOT / name).exists()] == []
 
 

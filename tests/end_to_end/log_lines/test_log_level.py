@@ -13,7 +13,7 @@ from msgspec import UNSET
 from raftkit_command import run_raftkit
 
 from raftkit.model import Limits, Result, RunMode, Verdict
-from raftkit.model.log_levels import LogLevel
+from raftkit.model.log_topics import LogLevel
 from raftkit.report.trace_diff import compare
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain

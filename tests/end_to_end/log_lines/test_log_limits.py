@@ -9,8 +9,8 @@ from harmless_edits import ROOT, events_of
 from raftkit.model import Limits
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
-from raftkit.runner.purpose import ForCheck
-from raftkit.runner.side_runs.instrumented_run import record_passed
+from raftkit.runner.request import ForCheck
+from raftkit.runner.side_runs.collector import record_passed
 from raftkit.suite import suites_dir
 from raftkit.support import explaining_limits
 from raftkit.trace.log_lines import count_events

@@ -11,13 +11,13 @@ import msgspec
 from msgspec import inspect
 from msgspec.structs import replace
 
-from raftkit.commands.bisect.json_report import bisect_report
 from raftkit.commands.bisect.run import Bisect
+from raftkit.commands.bisect.summary import bisect_report
 from raftkit.commands.grade.execution.fingerprint import ResumeFingerprint as GradingAsked
 from raftkit.commands.grade.execution.journal import JournalEntry
 from raftkit.commands.grade.gradebook import Gradebook, StudentGrade, Visibility
 from raftkit.commands.grade.gradescope_autograder import results_so_far
-from raftkit.commands.stress.json_report import stress_report
+from raftkit.commands.stress.command import stress_report
 from raftkit.commands.zoo.columns import COLUMNS
 from raftkit.commands.zoo.matrix import KillMatrix, cell
 from raftkit.commands.zoo.mutants import Mutant

@@ -7,7 +7,7 @@ import pytest
 from watching import edited, go_lab, hint_of, marked, watch
 
 from raftkit.explain.instrumented.delays.timers import silent_senders
-from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.recording.log import Field
 from raftkit.invariants.rules.elections import unelected_leaders
 from raftkit.model import CodeBasis, OracleSet
 from raftkit.report.failure.failure_layout import failure_text

@@ -8,9 +8,7 @@ import pytest
 from watching import accusations, edited, go_lab, hint_of, marked, watch
 
 from raftkit.invariants.recording.history import VOTE
-from raftkit.invariants.recording.log import Entries, Log
-from raftkit.invariants.recording.numbering import LogPositions
-from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.recording.log import Entries, Field, Log, LogPositions
 from raftkit.invariants.rules.saving import _log_difference
 from raftkit.model import SECOND, CodeBasis, Failure, remedies
 from raftkit.model import paper_rules as paper

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from watching import accusations, edited, go_lab, marked, watch
 
-from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.recording.log import Field
 from raftkit.model import Verdict
 
 pytestmark = pytest.mark.slow

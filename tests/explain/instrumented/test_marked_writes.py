@@ -7,7 +7,7 @@ from named_writes import check_report
 from watching import finished_skeleton, go_lab, last_screen, watch
 
 from raftkit.model import SECOND, Code, Failure, Limits, SourceLine
-from raftkit.report.failure.crash_rows import own_frames
+from raftkit.report.failure.rows import own_frames
 
 pytestmark = pytest.mark.slow
 

@@ -22,7 +22,7 @@ from watching import WatchedRun, finished_skeleton, go_lab, last_screen, watch
 
 from raftkit.model import CodeBasis, Failure
 from raftkit.model.failure_kinds import is_crash
-from raftkit.report.failure.crash_rows import own_frames
+from raftkit.report.failure.rows import own_frames
 from raftkit.support.paths import impls_dir
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("short_busy_limit")]

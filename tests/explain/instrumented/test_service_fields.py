@@ -5,16 +5,14 @@ from random import Random
 import pytest
 
 from raftkit.errors import NoSuchRun
-from raftkit.explain.instrumented.field_changes import MOST_CHANGES, MOST_SERVICE_PATHS
-from raftkit.explain.instrumented.field_paths import paths_meant, steps_of
-from raftkit.explain.instrumented.service._jobs import ServiceRun
-from raftkit.explain.instrumented.service._stored import service_changes
+from raftkit.explain.instrumented.field_changes import MOST_CHANGES, MOST_SERVICE_PATHS, paths_meant, steps_of
+from raftkit.explain.instrumented.service._stored import ServiceRun, service_changes
 from raftkit.invariants.recording.records import Changed, PathRead, Recording, Took, Turn
-from raftkit.report.failure.service_field_listing import service_field_lines
+from raftkit.report.failure.field_listing import service_field_lines
 from raftkit.trace import ServerCreated
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 from raftkit.worlds.python.recorder._fields import ClassLayout
-from raftkit.worlds.python.recorder._service_data import MOST_ELEMENTS, ServiceData
+from raftkit.worlds.python.recorder._service import MOST_ELEMENTS, ServiceData
 
 PATHS = ["shards[1].State", "shards[10].State", 'shards[1].kv["a.b"]', "config.Shards[1]"]
 

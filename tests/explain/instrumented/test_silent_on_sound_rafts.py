@@ -8,7 +8,7 @@ from watching import REFERENCE, accusations, watch
 
 from raftkit.invariants.check import check_fields
 from raftkit.invariants.recording.field_validation import find_doubts
-from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.recording.log import Field
 from raftkit.model import Verdict
 from raftkit.support.paths import impls_dir
 

@@ -5,12 +5,12 @@ from pathlib import Path
 import pytest
 from watching import accusations, edited, watch
 
-from raftkit.explain.instrumented import proof
+from raftkit.explain.instrumented import blame
 from raftkit.explain.instrumented.chain import _damage
-from raftkit.explain.instrumented.chain._values import Part
+from raftkit.explain.instrumented.chain._reads import Part
 from raftkit.invariants.recording.field_validation import Doubt
 from raftkit.invariants.recording.incarnation import END
-from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.recording.log import Field
 from raftkit.invariants.rules.requests import wrong_request
 from raftkit.model import OracleSet, remedies
 
@@ -64,7 +64,7 @@ def test_high_match_indexes_that_make_a_majority_are_the_cause_unless_their_read
     told = run.blamed().explanation
     assert (told.cause, told.is_proved) == ("wrong_match", True)
 
-    monkeypatch.setattr(proof, "find_doubts", lambda _: {Field.MATCH: Doubt(since=0, contradicted=END)})
+    monkeypatch.setattr(blame, "find_doubts", lambda _: {Field.MATCH: Doubt(since=0, contradicted=END)})
     failure = run.blamed()
     assert (failure.explanation.cause, failure.code.is_hint) == ("committed_without_majority", True)
     assert "match_index" in failure.explanation.added_hint

@@ -7,7 +7,7 @@ import pytest
 from watching import accusations, edited, watch
 
 from raftkit.invariants.recording.history import APPEND, VOTE, History
-from raftkit.invariants.recording.variables import CANDIDATE, FOLLOWER, LEADER, Field
+from raftkit.invariants.recording.log import CANDIDATE, FOLLOWER, LEADER, Field
 from raftkit.model import Verdict
 from raftkit.trace import ServerCreated, SnapshotTaken, Started, StateRead
 

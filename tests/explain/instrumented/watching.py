@@ -13,8 +13,8 @@ from raftkit.contract import locate
 from raftkit.errors import ContractError
 from raftkit.explain.cause import Cause
 from raftkit.explain.failure import explain
+from raftkit.explain.instrumented.blame import RULES
 from raftkit.explain.instrumented.conclusion import causes_in_recording
-from raftkit.explain.instrumented.rule_order import RULES
 from raftkit.invariants.recording.asides import without_asides
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.records import Recording
@@ -25,11 +25,11 @@ from raftkit.report.failure.short_failure import short_report
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.screen.last_screen import COLUMNS, ROWS, shrunk
 from raftkit.runner import RunRequest
-from raftkit.runner.side_runs.instrumented_run import record
+from raftkit.runner.side_runs.collector import record
 from raftkit.runner.side_runs.saved_disks import SavedDisks
 from raftkit.support.paths import impls_dir, suites_dir
 from raftkit.trace import Event, read_trace
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 from raftkit.worlds.go import find_toolchain
 
 REFERENCE = impls_dir() / "reference" / "raft.py"

@@ -6,7 +6,7 @@ from logs_data import began
 
 from raftkit.report.export import chrome_trace, shiviz_log
 from raftkit.report.log_view import events_to_lines
-from raftkit.report.trace_diff.describe import TraceContext, describe_event
+from raftkit.report.trace_diff.compare import TraceContext, describe_event
 from raftkit.trace import Event, RpcAnswered, RpcDelivered, RpcDuplicated, RpcFailed, RpcReplied, RpcSent
 from raftkit.trace.causality.past import Causes
 

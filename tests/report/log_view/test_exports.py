@@ -23,7 +23,7 @@ from raftkit.trace import (
     read_trace,
 )
 from raftkit.trace.causality import VectorClocks, host_of
-from raftkit.trace.causality.clocks import Clock
+from raftkit.trace.causality.past import Clock
 
 TWO_LEADERS = DATA / "two_leaders.jsonl"
 EVENTS = list(read_trace(TWO_LEADERS))

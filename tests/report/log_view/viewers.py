@@ -8,7 +8,7 @@ import re
 from dataclasses import dataclass, field
 from typing import Any
 
-from raftkit.trace.causality.clocks import Clock
+from raftkit.trace.causality.past import Clock
 
 
 @dataclass(frozen=True)

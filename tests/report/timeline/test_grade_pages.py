@@ -24,7 +24,7 @@ from example_classes import (
 
 from raftkit.commands.grade.execution.evidence import own_failure
 from raftkit.commands.grade.gradebook import StudentGrade, Visibility
-from raftkit.commands.grade.output._gradescope import gradescope_results
+from raftkit.commands.grade.output._test_results import gradescope_results
 from raftkit.commands.grade.output.pages import write_student_page
 from raftkit.model import Code, Failure, SourceLine
 from raftkit.runner.explaining.failure_signature import FailureSignature

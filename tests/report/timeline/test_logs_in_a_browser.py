@@ -11,8 +11,9 @@ from raftkit.explain.instrumented.field_changes import (
     FieldChange,
     FieldChanges,
     FieldHistory,
+    ServerState,
+    write_states,
 )
-from raftkit.explain.instrumented.states import ServerState, write_states
 from raftkit.report.timeline import write_report
 from raftkit.trace import RpcDelivered, RpcDuplicated, RpcReplied, RpcSent, TestBegan, TestEnded
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 import raftkit
-from raftkit.report.timeline._bundle_js import one_script
+from raftkit.report.timeline._page import one_script
 
 PAGE = Path(raftkit.__file__).parent / "report/timeline/page"
 

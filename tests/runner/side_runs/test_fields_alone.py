@@ -11,11 +11,11 @@ from raftkit.invariants.recording.records import Ran
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
-from raftkit.runner.purpose import ForCheck, ForExplanation
-from raftkit.runner.side_runs.instrumented_run import record_passed
+from raftkit.runner.request import ForCheck, ForExplanation
+from raftkit.runner.side_runs.collector import record_passed
 from raftkit.support.paths import impls_dir, suites_dir
 from raftkit.trace import Logged, read_trace
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 EVENTS = 1_200
 IN_GO = [pytest.mark.slow, needs_go]

@@ -14,7 +14,7 @@ import pytest
 from raftkit_command import run_raftkit
 
 from raftkit.commands.grade.execution.instrumented_reruns import keep_instrumented
-from raftkit.explain.instrumented.states import read_changes, read_states
+from raftkit.explain.instrumented.field_changes import read_changes, read_states
 from raftkit.model import NO_STATEMENT, USUAL_MODE, Clock, Explanation, Failure, Limits, Result, Verdict
 from raftkit.report.files.json_report import encode_test
 from raftkit.report.reported_result import ReportedResult
@@ -23,7 +23,7 @@ from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.explaining.rerun_limits import can_be_instrumented, with_reason_for_no_line
 from raftkit.runner.repeating.recipe import load_failure
-from raftkit.runner.side_runs.instrumented_run import record
+from raftkit.runner.side_runs.collector import record
 from raftkit.runner.side_runs.recording_parts import InvalidRecording
 from raftkit.support.paths import impls_dir, states_file, suites_dir
 

@@ -11,7 +11,7 @@ from raftkit.invariants.recording.records import Emitted, Received, Turn
 from raftkit.model import USUAL_MODE, Limits
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
-from raftkit.runner.side_runs.instrumented_run import record
+from raftkit.runner.side_runs.collector import record
 from raftkit.support.paths import impls_dir, suites_dir
 
 SENDERS = {trace.RpcSent: "source", trace.RpcReplied: "target"}

@@ -8,7 +8,7 @@ import pytest
 
 from raftkit.invariants.check import CHECKED_RULES
 from raftkit.model import INVARIANT_VIOLATION, Failure, Limits, RunMode, Verdict
-from raftkit.report.checks.check_extent import CheckExtent
+from raftkit.report.checks.check_summary import CheckExtent
 from raftkit.runner.child.messages import FieldsChecked
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.repeating.tested_source import Implementation

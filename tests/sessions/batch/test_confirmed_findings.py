@@ -16,9 +16,9 @@ from raftkit.model.evidence import Evidence
 from raftkit.report.files.github import finding_annotations
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.sessions.batch import finding_search
-from raftkit.sessions.batch.plan.work_ledger import finding_keys
+from raftkit.sessions.batch.plan.gotest_follow_ups import finding_keys
 from raftkit.sessions.batch.record.checked_run import CheckedRun
-from raftkit.sessions.batch.tally.defects import GROUPS_IN_SUMMARY
+from raftkit.sessions.batch.tally.failure_groups import GROUPS_IN_SUMMARY
 from raftkit.sessions.batch.tally.progress import RunProgress
 from raftkit.sessions.batch.views.reporters import JunitFile
 from raftkit.sessions.batch.views.summary import summary_lines

@@ -10,7 +10,7 @@ from stress_fakes import asked, entry
 
 from raftkit.model import Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature
-from raftkit.sessions.batch.failure_search import FailureSearch
+from raftkit.sessions.batch.background_search import FailureSearch
 from raftkit.sessions.batch.plan.second_runs import FailureToExplain
 from raftkit.sessions.batch.tally.progress import RunProgress
 

@@ -17,10 +17,10 @@ from raftkit.sessions.batch.plan.extra_runs import (
     RefusedVotesRun,
     TappedCheck,
 )
+from raftkit.sessions.batch.plan.gotest_follow_ups import round_of
 from raftkit.sessions.batch.plan.planner import Planner
 from raftkit.sessions.batch.plan.seeds import Seeds
 from raftkit.sessions.batch.plan.spec import BatchSpec, PlannedTest
-from raftkit.sessions.batch.plan.work_ledger import round_of
 from raftkit.sessions.batch.record.checked_run import CheckedRun
 from raftkit.sessions.batch.record.journal import Entry
 

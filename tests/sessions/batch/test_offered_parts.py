@@ -3,8 +3,8 @@
 import pytest
 
 from raftkit.model import USUAL_MODE, OptionalParts
-from raftkit.sessions.batch.plan import offered_parts as module
-from raftkit.sessions.batch.plan.offered_parts import offered_parts, tests_of_parts
+from raftkit.sessions.batch.plan import batch_tests as module
+from raftkit.sessions.batch.plan.batch_tests import offered_parts, tests_of_parts
 from raftkit.support.paths import impls_dir
 
 tests_of_parts.__test__ = False  # type: ignore[attr-defined]

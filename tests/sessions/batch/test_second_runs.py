@@ -23,8 +23,7 @@ from raftkit.sessions.batch.plan.seeds import Seeds
 from raftkit.sessions.batch.plan.spec import BatchSpec, PlannedTest
 from raftkit.sessions.batch.record.checked_run import CheckedRun
 from raftkit.sessions.batch.record.journal import Entry
-from raftkit.sessions.batch.tally.defects import BatchDefects
-from raftkit.sessions.batch.tally.failure_groups import Group
+from raftkit.sessions.batch.tally.failure_groups import BatchDefects, Group
 from raftkit.sessions.batch.tally.progress import RunProgress
 from raftkit.sessions.gotest.worker import estimate_events
 

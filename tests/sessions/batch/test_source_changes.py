@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from raftkit.commands.bisect.versions import version
+from raftkit.commands.bisect.session import version
 from raftkit.contract import locate
 from raftkit.course.go.command import packaged_go
 from raftkit.runner.repeating.tested_source import (

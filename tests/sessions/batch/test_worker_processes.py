@@ -14,7 +14,7 @@ from waiting import wait_for
 
 from raftkit.errors import ContractError, MachineFault, RunFailed, SuiteError
 from raftkit.runner.child.client import RunCancelled, never_cancel
-from raftkit.sessions.batch.workers.worker_processes import WorkerProcesses
+from raftkit.sessions.batch.workers.pool import WorkerProcesses
 
 # A worker of pytest-xdist has a second thread, which holds no lock that these copies need.
 pytestmark = pytest.mark.filterwarnings("ignore:This process .* is multi-threaded")

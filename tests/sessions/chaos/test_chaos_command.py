@@ -14,7 +14,7 @@ from raftkit.commands.stress.command import StressCommand
 from raftkit.model import Verdict
 from raftkit.sessions.batch.plan.spec import load_spec
 from raftkit.sessions.batch.record.journal import Entry
-from raftkit.sessions.batch.record.run_folder import repeat_run
+from raftkit.sessions.batch.record.result_writer import repeat_run
 from raftkit.sessions.chaos import ChaosOptions, HarshSeeds, draw_suite
 
 pytestmark = pytest.mark.slow

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftkit.sessions.test_session.files import LONG_BYTES, ResultFiles
+from raftkit.sessions.test_session.results import LONG_BYTES, ResultFiles
 
 # A draft replaces only a report, so each begins like one.
 ONE = b'{"schema_version": 1, "raftkit": "one"}'
@@ -17,7 +17,7 @@ TWO = b'{"schema_version": 1, "raftkit": "two"}'
 def _slow_machine(monkeypatch: pytest.MonkeyPatch) -> None:
     """Let a second pass between any two readings of the clock."""
     clock = SimpleNamespace(monotonic=count().__next__)
-    monkeypatch.setattr("raftkit.sessions.test_session.files.time", clock)
+    monkeypatch.setattr("raftkit.sessions.test_session.results.time", clock)
 
 
 def test_every_result_is_written_however_slow_the_machine_is(tmp_path: Path) -> None:

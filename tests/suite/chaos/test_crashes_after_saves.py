@@ -8,21 +8,21 @@ from unittest.mock import Mock
 import pytest
 
 from raftkit.cluster import ClusterOptions
-from raftkit.cluster.faults._late_snapshot import LateSnapshot
+from raftkit.cluster.faults._each_operation import LateSnapshot
 from raftkit.course.editions import EDITIONS
 from raftkit.model import USUAL_MODE, Failure, Limits, Result, Verdict
 from raftkit.model.evidence import Evidence, SaveCrash
-from raftkit.report.checks.check_extent import CheckExtent
+from raftkit.report.checks.check_summary import CheckExtent
 from raftkit.runner import RunRequest
 from raftkit.runner.child.client import never_cancel
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.gotest.build import Package
-from raftkit.runner.purpose import FewerCrashes
+from raftkit.runner.request import FewerCrashes
 from raftkit.runner.setup.unsupported_tests import runnable_tests as fitting_tests
 from raftkit.runner.side_runs.fewer_crashes import SEVERAL, with_crash
 from raftkit.sessions.batch.plan.crash_tests import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
 from raftkit.sessions.batch.plan.extra_runs import CrashRun
-from raftkit.sessions.gotest.suite_runs import SuiteRuns
+from raftkit.sessions.gotest.extra_run_worker import SuiteRuns
 from raftkit.suite import find_tests, suites_dir
 from raftkit.support.paths import impls_dir
 from raftkit.trace import RpcDuplicated, read_trace

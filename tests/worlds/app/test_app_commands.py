@@ -12,7 +12,7 @@ from app_runs import EXAMPLES, changed_example
 from raftkit_command import run_raftkit
 
 from raftkit.commands.new_app_adapter._procfile import read_procfile
-from raftkit.report.checks.app_notes import covered_lines
+from raftkit.report.checks.unchecked import covered_lines
 from raftkit.support.manual import read_page
 from raftkit.support.paths import impls_dir
 

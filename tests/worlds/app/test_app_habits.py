@@ -7,7 +7,7 @@ from socket_rafts import socket_raft
 
 from raftkit.errors import ContractError
 from raftkit.model import Verdict
-from raftkit.worlds.app._properties import plain_members
+from raftkit.worlds.app._variables import plain_members
 
 EXCHANGE = """            connection.sendall(json.dumps(request).encode() + b"\\n")
             if line := connection.makefile("rb").readline():

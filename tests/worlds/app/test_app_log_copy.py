@@ -4,7 +4,7 @@ from random import Random
 
 import pytest
 
-from raftkit.worlds.app._log_copy import LogCopy
+from raftkit.worlds.app._log_check import LogCopy
 from raftkit.worlds.app._words import word_of
 
 

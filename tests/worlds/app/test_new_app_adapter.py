@@ -11,7 +11,7 @@ from socket_rafts import socket_raft
 from raftkit.cli.commands import run
 from raftkit.commands.new_app_adapter import read_project
 from raftkit.errors import ContractError
-from raftkit.support import installing
+from raftkit.support import installation
 from raftkit.support.exit_codes import Exit
 
 PORTS = (5000, 5001, 5002)
@@ -163,8 +163,8 @@ def test_another_file_neither_prevents_nor_changes_a_draft(tmp_path, name):
 def test_the_command_to_install_fits_the_installation(tmp_path, monkeypatch):
     monkeypatch.setattr(sys, "prefix", str(tmp_path))
     monkeypatch.setattr(sys, "executable", "/my tools/python")
-    assert installing.install_command(["grpc"]) == "'/my tools/python' -m pip install grpcio"
+    assert installation.install_command(["grpc"]) == "'/my tools/python' -m pip install grpcio"
     monkeypatch.setitem(sys.modules, "pip", None)
-    assert installing.install_command(["grpc"]) == "uv pip install --python '/my tools/python' grpcio"
+    assert installation.install_command(["grpc"]) == "uv pip install --python '/my tools/python' grpcio"
     (tmp_path / "pipx_metadata.json").touch()
-    assert installing.install_command(["grpc"]) == "pipx runpip raftkit-lab install grpcio"
+    assert installation.install_command(["grpc"]) == "pipx runpip raftkit-lab install grpcio"

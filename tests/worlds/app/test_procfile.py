@@ -11,12 +11,12 @@ from hypothesis import strategies as st
 from raftkit.cli.app_adapter import _print_findings
 from raftkit.commands.new_app_adapter import EnvValues, TrialOutcome, read_project
 from raftkit.commands.new_app_adapter._adapter_text import AdapterDraft
-from raftkit.commands.new_app_adapter._any_size import for_any_size
+from raftkit.commands.new_app_adapter._examples import for_any_size
 from raftkit.commands.new_app_adapter._procfile import ProcessLine, Procfile, read_procfile
 from raftkit.commands.new_app_adapter._submit import submit_for
 from raftkit.contract import MOST_CONFIG_BYTES, read_dotenv
 from raftkit.errors import ContractError
-from raftkit.support.output_kinds import APP_ADAPTER
+from raftkit.support.output_files import APP_ADAPTER
 
 SERVERS = "a: python node.py 1\nb: python node.py 2\nc: python node.py 3\n"
 

@@ -12,9 +12,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftkit.support.payloads import DEEPEST, LARGEST_MESSAGE
-from raftkit.worlds.app.sockets._formats import decode_first
+from raftkit.worlds.app.sockets._calls import OpenRequest, OpenRequests, decode_first
 from raftkit.worlds.app.sockets._message import read_message
-from raftkit.worlds.app.sockets._pairing import OpenRequest, OpenRequests
 
 KEYS = st.text('ab{"é\n', max_size=4)
 VALUES = st.recursive(

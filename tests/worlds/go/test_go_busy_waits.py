@@ -12,7 +12,7 @@ from raftkit.contract import locate
 from raftkit.model import Clock, RunMode, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
-from raftkit.runner.side_runs.instrumented_run import record
+from raftkit.runner.side_runs.collector import record
 
 pytestmark = [pytest.mark.slow, pytest.mark.same_path, needs_go]
 

@@ -8,8 +8,7 @@ import pytest
 from raftkit.course.go.command import packaged_go
 from raftkit.errors import ContractError, MachineFault
 from raftkit.worlds.go import BuildInputs, build_from_one_source, cache, cached, find_toolchain
-from raftkit.worlds.go._cache import notes_file
-from raftkit.worlds.go._cache_size import MEASURED, MOST_PROGRAMS, SIZE_VARIABLE, trim_cache
+from raftkit.worlds.go._cache import MEASURED, MOST_PROGRAMS, SIZE_VARIABLE, notes_file, trim_cache
 from raftkit.worlds.go._go_command import run_go
 
 

@@ -29,7 +29,7 @@ from raftkit.model import USUAL_MODE, Result, RunMode, Verdict
 from raftkit.runner import RunRequest
 from raftkit.runner.child.client import RunnerClient
 from raftkit.runner.deciding_run import run_and_explain
-from raftkit.runner.side_runs.instrumented_run import record
+from raftkit.runner.side_runs.collector import record
 from raftkit.trace import read_trace
 
 pytestmark = [pytest.mark.slow, pytest.mark.same_path, needs_go]

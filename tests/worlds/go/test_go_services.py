@@ -16,7 +16,7 @@ from raftkit.model import USUAL_MODE, Basis, Clock, Layer, Limits, Result, Verdi
 from raftkit.runner import RunRequest
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.purpose import ForVariation, OnReference
+from raftkit.runner.request import ForVariation, OnReference
 from raftkit.worlds.go import Replacements
 from raftkit.worlds.go._service import put_service
 from raftkit.worlds.sandbox import isolation_here

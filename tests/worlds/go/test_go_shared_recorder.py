@@ -15,7 +15,7 @@ from raftkit.runner.gotest import build
 from raftkit.runner.gotest.build import build_tests
 from raftkit.runner.gotest.labs import find_package, raft_beside
 from raftkit.runner.gotest.tapped_build import build_with_taps
-from raftkit.runner.side_runs.instrumented_run import record
+from raftkit.runner.side_runs.collector import record
 from raftkit.worlds.go import _build, build_instrumented
 from raftkit.worlds.go._isolated_build import run_helper
 from raftkit.worlds.sandbox import isolation_here

@@ -28,7 +28,7 @@ from raftkit.invariants.recording.records import (
 from raftkit.model import Limits, Result
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
-from raftkit.runner.side_runs.instrumented_run import record
+from raftkit.runner.side_runs.collector import record
 
 SUITE = "part: mini\ntitle: mini\ntests:\n  TestMini:\n    title: mini\n    servers: 2\n    steps:\n      - {step}\n"
 HEAD = """\

@@ -18,7 +18,7 @@ from raftkit.worlds.sandbox import (
     Level,
     SandboxProcess,
     SandboxWorld,
-    _locked_process,
+    _zygote_client,
     spawn_request_for,
 )
 from raftkit.worlds.sandbox._zygote_client import ZygoteClient
@@ -70,7 +70,7 @@ def test_files(level):
 def test_no_process_is_made_where_isolation_does_not_hold(monkeypatch):
     """This is the last guard, for a caller that has not asked."""
     with closing(ZygoteClient(Level.LIMITED)) as zygote_client:
-        monkeypatch.setattr(_locked_process, "zygote_client", zygote_client)
+        monkeypatch.setattr(_zygote_client, "zygote_client", zygote_client)
         with pytest.raises(NoIsolation):
             what_it_says("reads_suites.py")
 

@@ -17,9 +17,8 @@ from raftkit.commands.grade.submissions.submission import MOST_NOTED, UnpackedSu
 from raftkit.commands.grade.submissions.unpack import PLACEHOLDER
 from raftkit.contract import go_module, locate
 from raftkit.course.go.course_files import with_imported
-from raftkit.course.go.reader import GoReader
 from raftkit.course.go.syntax import GoFile
-from raftkit.course.go.text import imported_folders, source_files
+from raftkit.course.go.text import GoReader, imported_folders, source_files
 from raftkit.errors import ContractError
 from raftkit.runner.gotest.build import Package, daemons_of
 from raftkit.support.text import shorten

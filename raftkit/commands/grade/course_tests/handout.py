@@ -10,9 +10,9 @@ from pathlib import Path
 from raftkit.contract import go_module
 from raftkit.course.editions import LABS, folders_of, shared_name
 from raftkit.course.go.course_files import TESTER_PACKAGES, is_course_file, is_for_tests, is_network
-from raftkit.course.go.reader import GoReader
 from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import (
+    GoReader,
     data_files,
     files_of_tests,
     imported_folders,

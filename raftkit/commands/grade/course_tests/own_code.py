@@ -6,10 +6,10 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path, PurePosixPath
 
-from raftkit.commands.grade.course_tests.additions import additions
 from raftkit.commands.grade.course_tests.handout import Handout
 from raftkit.commands.grade.course_tests.inspection import ADDED
 from raftkit.commands.grade.course_tests.persister_additions import (
+    additions,
     is_ever_copied,
     needed_additions,
     persister_fields,
@@ -21,9 +21,8 @@ from raftkit.commands.grade.gradebook import Suspicion
 from raftkit.course.editions import LABS, folders_of
 from raftkit.course.go.course_files import is_course_file, is_harness
 from raftkit.course.go.persister import OWN_MAKER
-from raftkit.course.go.reader import GoReader
 from raftkit.course.go.syntax import GoFile
-from raftkit.course.go.text import TEST_DATA, source_files
+from raftkit.course.go.text import TEST_DATA, GoReader, source_files
 
 _OTHER_INCLUDE = re.compile(r'include(?! "textflag\.h")')  # the assembler would read any file
 

@@ -22,11 +22,11 @@ from raftkit.runner.explaining.rerun_limits import (
 from raftkit.runner.gotest.traceable import can_be_traced
 from raftkit.runner.repeating.recipe import load_failure
 from raftkit.sessions.batch.plan.second_runs import FailureToExplain, choose_explained
-from raftkit.sessions.batch.record.run_folder import remove_run_folder
+from raftkit.sessions.batch.record.result_writer import remove_run_folder
 from raftkit.sessions.gotest.explaining import failure_to_explain
 from raftkit.sessions.saved.failure_folder import replace_failure
 from raftkit.support.paths import TRACE_FILE, states_file
-from raftkit.trace.without_prints import are_same_run
+from raftkit.trace.prose import are_same_run
 
 SCRATCH = "examined"
 """The folder, inside that of a failure, for the run that repeats it."""

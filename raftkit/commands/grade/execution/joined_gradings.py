@@ -6,8 +6,7 @@ from pathlib import Path
 
 import msgspec
 
-from raftkit.commands.grade.execution.earlier_evidence import digest_in
-from raftkit.commands.grade.execution.evidence import MESSAGE_CHECK_FILE, TRACES, evidence_folder
+from raftkit.commands.grade.execution.evidence import MESSAGE_CHECK_FILE, TRACES, digest_in, evidence_folder
 from raftkit.commands.grade.execution.fingerprint import ResumeFingerprint, read_fingerprint
 from raftkit.commands.grade.execution.journal import read_journal
 from raftkit.sessions.batch.record.journal import JOURNAL_FILE

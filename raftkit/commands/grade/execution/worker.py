@@ -1,8 +1,11 @@
 """How a grading makes one run: twice if the machine may be to blame, and only with the expected isolation."""
 
+import os
+import shutil
 import subprocess
 import sys
 import tempfile
+import time
 from collections.abc import Callable
 from dataclasses import replace
 from enum import StrEnum
@@ -20,7 +23,6 @@ from raftkit.commands.grade.course_tests.runs import (
     package_of,
     run_course_test,
 )
-from raftkit.commands.grade.execution.machine_health import machine_problem, possible_machine_fault
 from raftkit.commands.grade.gradebook import STARVED
 from raftkit.commands.grade.submissions.layers import spec_for
 from raftkit.errors import ContractError, MachineFault, NoIsolation, Refusal
@@ -28,13 +30,12 @@ from raftkit.model import MACHINE_FAULT, Failure, Result, RunMode, Verdict
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient, never_cancel
 from raftkit.runner.judging.machine_check import as_error
-from raftkit.runner.purpose import ForClaim, ForVerdict
-from raftkit.runner.request import RunRequest
+from raftkit.runner.request import ForClaim, ForVerdict, RunRequest
 from raftkit.sessions.batch.dask import ClusterError
 from raftkit.sessions.batch.plan.spec import PlannedTest
-from raftkit.sessions.batch.record.run_folder import remove_run_folder
+from raftkit.sessions.batch.record.result_writer import remove_run_folder
 from raftkit.sessions.batch.workers.task import RunTask, TaskOutcome
-from raftkit.support.machine_faults import fault_of
+from raftkit.support.machine_faults import available_memory_bytes, fault_of
 from raftkit.support.paths import TRACE_FILE
 from raftkit.worlds.go import find_toolchain
 from raftkit.worlds.sandbox import Isolation, Level
@@ -317,4 +318,64 @@ def _not_judged(test: PlannedTest, seed: int, kind: str, why: str) -> Result:
         reason=f"{kind}: {why}",
         servers=test.servers,
         failure=Failure(kind=kind, summary=why),
+    )
+
+
+# Whether a verdict says something about the submission, or about the machine that ran it.
+#
+# Every command makes an error of a run that the machine has ended (``raftkit.runner.judging.machine_check``). A grade
+# needs more care: a limit on real time may also have struck because the machine was slow. Limits on virtual time follow
+# from the seed, and so does processor time that was really spent. A doubtful run is made a second time. If that ends no
+# better, it counts only where the machine is found in good health.
+
+FREE_BYTES = 64 << 20
+"""Disk space and memory that a host in good health has left."""
+PROBE_CPU_SECONDS = 0.03
+STARVED_FACTOR = 5.0
+"""Wall clock in times of the processor's: from here on a host is starved."""
+
+
+def possible_machine_fault(result: Result) -> str:
+    """Return why the machine may have caused this result; empty if only the submission can have."""
+    failure = result.failure
+    kind = failure.kind if failure else ""
+    if result.verdict is Verdict.ERROR:
+        return result.reason or kind
+    if result.verdict is Verdict.BUSY and kind == "Hung":
+        return result.reason
+    if kind == "CpuLimit" and result.wall_seconds > STARVED_FACTOR * result.cpu_seconds:
+        return result.reason
+    return ""
+
+
+def machine_problem(folder: Path) -> str:
+    """Say what is wrong with this host now, as seen from a folder that is written to; empty when it is well."""
+    return _disk(folder) or _disk(Path(tempfile.gettempdir())) or _memory() or _processor()
+
+
+def _disk(folder: Path) -> str:
+    try:
+        free = shutil.disk_usage(folder).free
+    except OSError as error:
+        return f"{folder} cannot be checked: {error.strerror}"
+    return f"the disk is full: {free >> 20} MiB are left in {folder}" if free < FREE_BYTES else ""
+
+
+def _memory() -> str:
+    available = available_memory_bytes()
+    has_run_out = available is not None and available < FREE_BYTES
+    return f"memory has run out: {(available or 0) >> 20} MiB are left" if has_run_out else ""
+
+
+def _processor() -> str:
+    """Use a little processor time, and measure how much real time that takes."""
+    wall, cpu = time.perf_counter(), time.thread_time()
+    while (burned := time.thread_time() - cpu) < PROBE_CPU_SECONDS:
+        pass
+    factor = (time.perf_counter() - wall) / burned
+    load = f" ({os.getloadavg()[0]:.0f} programs want to run)" if hasattr(os, "getloadavg") else ""
+    return (
+        f"the processor is too busy: work takes {factor:.0f} times as long{load}"
+        if factor > STARVED_FACTOR
+        else ""
     )

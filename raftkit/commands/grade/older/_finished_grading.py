@@ -32,7 +32,7 @@ from raftkit.commands.grade.submissions.submission import UnpackedSubmission, pr
 from raftkit.commands.grade.suite_trial import TRIALS_FILE, SuiteTrials
 from raftkit.runner.repeating.one_version import with_one_version
 from raftkit.sessions.batch.record.journal import JOURNAL_FILE
-from raftkit.sessions.batch.record.run_folder import remove_run_folder
+from raftkit.sessions.batch.record.result_writer import remove_run_folder
 from raftkit.support.files import AtomicFile
 from raftkit.support.submission_folder import SUBMISSION
 

@@ -3,11 +3,15 @@
 from pathlib import Path
 
 from raftkit.commands.grade.gradebook import BOOK_FILE, Gradebook, StudentGrade
-from raftkit.commands.grade.output._gradescope import gradescope_results
-from raftkit.commands.grade.output._junit import junit_report
-from raftkit.commands.grade.output._returned_reports import FEEDBACK_FILE, returned_reports
 from raftkit.commands.grade.output._tables import number
-from raftkit.commands.grade.output.class_files import IMPORT_FILE, TABLES, write_class_files
+from raftkit.commands.grade.output._test_results import gradescope_results, junit_report
+from raftkit.commands.grade.output.class_files import (
+    FEEDBACK_FILE,
+    IMPORT_FILE,
+    TABLES,
+    returned_reports,
+    write_class_files,
+)
 from raftkit.commands.grade.output.pages import (
     CLASS_PAGE,
     STUDENT_PAGE,

@@ -7,19 +7,29 @@ no room for a checksum, so the checksums are in a file of their own.
 import csv
 import hashlib
 import io
+import re
+import zipfile
 from collections.abc import Mapping
 from pathlib import Path
 
 import msgspec
 
-from raftkit.commands.grade.gradebook import BOOK_FILE, read_gradebook
-from raftkit.commands.grade.output._returned_reports import FEEDBACK_FILE
+from raftkit.commands.grade.gradebook import BOOK_FILE, Gradebook, read_gradebook
 from raftkit.commands.grade.output._tables import MODIFIED, canvas_table, grades_table, moodle_table
-from raftkit.commands.grade.output.pages import CLASS_PAGE
+from raftkit.commands.grade.output.pages import CLASS_PAGE, STUDENT_PAGE, TIMELINE
 from raftkit.commands.grade.tables import TableError, read_table
+from raftkit.commands.grade.upload import released_students
 from raftkit.support.files import AtomicFile
 from raftkit.support.output_files import free_path
 
+FEEDBACK_FILE = "feedback.zip"
+_TO_THE_TIMELINE = re.compile(r'<a class="button"[^>]*>Open (.*?)</a>', re.DOTALL)
+_WITHOUT_LINK = (
+    rf'<span class="attached">For \1, download <b>{TIMELINE}</b>, which came with this report.</span>'
+)
+"""A course system gives each file an address of its own, so no link can lead from one to the other."""
+_PACKED_AT = (1980, 1, 1, 0, 0, 0)
+"""Of each file, so that the same reports make the same archive."""
 IMPORT_FILE = "import.csv"
 TABLES = {"grades.csv": grades_table, "canvas.csv": canvas_table, "moodle.csv": moodle_table}
 CLASS_FILES = (BOOK_FILE, *TABLES, IMPORT_FILE, CLASS_PAGE, FEEDBACK_FILE)
@@ -27,6 +37,26 @@ CHECKSUMS_FILE = ".checksums.json"
 
 Checksums = dict[str, list[str]]
 """For each file's name, the checksums of its last two contents. After a kill, the file may have either."""
+
+
+def returned_reports(book: Gradebook, students: Path) -> bytes | None:
+    """Return the archive, unless it would be empty; ``students`` holds a folder a student.
+
+    Raises:
+        OSError: A report cannot be read.
+    """
+    data = io.BytesIO()
+    with zipfile.ZipFile(data, "w", zipfile.ZIP_DEFLATED) as archive:
+        for grade in released_students(book):
+            page = students / grade.report_folder / STUDENT_PAGE
+            if grade.feedback_name and page.is_file():
+                text = _TO_THE_TIMELINE.sub(_WITHOUT_LINK, page.read_text(encoding="utf-8"))
+                name = zipfile.ZipInfo(grade.feedback_name + STUDENT_PAGE, _PACKED_AT)
+                archive.writestr(name, text, zipfile.ZIP_DEFLATED)
+                if (timeline := page.with_name(TIMELINE)).is_file():
+                    name = zipfile.ZipInfo(grade.feedback_name + TIMELINE, _PACKED_AT)
+                    archive.writestr(name, timeline.read_bytes(), zipfile.ZIP_DEFLATED)
+    return data.getvalue() if archive.filelist else None
 
 
 def write_class_files(folder: Path, contents: Mapping[str, bytes | None]) -> dict[str, str]:

@@ -8,7 +8,7 @@ import hashlib
 from contextlib import suppress
 from pathlib import Path
 
-from raftkit.sessions.batch.record.run_folder import remove_run_folder
+from raftkit.sessions.batch.record.result_writer import remove_run_folder
 from raftkit.support.output_files import free_path
 
 STUDENTS = "students"

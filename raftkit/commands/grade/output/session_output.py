@@ -8,9 +8,8 @@ from raftkit.commands.grade.output import write_class, write_feedback, write_stu
 from raftkit.commands.grade.output.class_files import IMPORT_FILE
 from raftkit.commands.grade.output.offered_choices import offer_choices
 from raftkit.commands.grade.output.pages import CLASS_PAGE
-from raftkit.commands.grade.output.question_lines import brief_lines
 from raftkit.commands.grade.output.report_folders import STUDENTS, clear_reports
-from raftkit.commands.grade.output.summary import class_lines, student_line
+from raftkit.commands.grade.output.summary import brief_lines, class_lines, student_line
 from raftkit.commands.grade.people.decisions import DECISIONS_FILE
 from raftkit.commands.grade.people.roster import Roster
 from raftkit.commands.grade.submissions.same_code import some_names

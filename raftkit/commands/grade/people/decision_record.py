@@ -6,7 +6,10 @@ A line without a stamp is about the submission that was last graded before it wa
 today's download, unless the old folder is joined.
 """
 
+import hashlib
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from datetime import datetime
 from pathlib import Path
 
 import msgspec
@@ -14,9 +17,11 @@ import msgspec
 from raftkit.commands.grade.execution.fingerprint import GradeError
 from raftkit.commands.grade.execution.journal import read_journal
 from raftkit.commands.grade.gradebook import Gradebook, StudentGrade, gradebook_if_readable
-from raftkit.commands.grade.people.stamps import with_subject
+from raftkit.commands.grade.people.moodle_dates import read_date
 from raftkit.commands.grade.question import Topic
-from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
+from raftkit.commands.grade.submissions.archives import PackedFile, SubmissionError, archive_errors
+from raftkit.commands.grade.submissions.submission import Person, Submission, UnpackedSubmission
+from raftkit.commands.grade.submissions.unpack import CODE, MOST_BYTES, without_junk
 from raftkit.commands.grade.upload import uploaded_grades
 from raftkit.model import SIMULATOR_VERSION
 from raftkit.stored.decisions import FORMAT, REPLACED_STAMP, record_of_resubmissions, upgrade_record
@@ -181,3 +186,62 @@ def _resubmitted(folder: Path, book: Gradebook, prepared: Sequence[UnpackedSubmi
         digests = {graded[key] for key in keys if key in graded} | run.get(one.submission.key, set())
         if digests - {one.digest, *one.older_digests(book.schedule)}:
             yield from (key for person in one.submission.people for key in record_keys(person))
+
+
+# Stamps say what a decision is about, as in ``ada: {late: 1, about: kqzmbtrw-hxfd}``.
+#
+# The first part is a digest of the submitted files. The second, if there is one, is a digest of what else the question
+# has shown, such as the dates.
+
+NOTHING = "nothing"
+"""The stamp of somebody who has not submitted anything."""
+_LETTERS = "bcdfghjklmnpqrstvwxz"
+"""No digits, which a spreadsheet would take for a number, and no vowels, which would spell words."""
+
+
+def files_stamp(submission: Submission) -> str:
+    """Return the stamp of all its attempts. It needs no unpacking, so a damaged archive has one, too."""
+    if not submission.attempts:
+        return NOTHING
+    return _digest(repr(sorted(_contents(attempt.files) for attempt in submission.attempts)), 8)
+
+
+def _contents(files: tuple[PackedFile, ...]) -> list[tuple[str, int, str]]:
+    """Code is read first. Of what is beyond a submission's limit, or unreadable, only names and sizes count.
+
+    Folders such as ``.git`` and ``__pycache__`` do not count: they change when the staff fetches or tries the code.
+    """
+    found, left, own = [], MOST_BYTES, without_junk(files)
+    for file in sorted(own, key=lambda file: (not file.name.lower().endswith(CODE), file.size, file.name)):
+        data = b""
+        if left and not file.is_link:
+            with suppress(OSError, SubmissionError), archive_errors(file.name), file.open() as opened:
+                data = opened.read(min(left, file.size))
+        left -= len(data)
+        found.append((file.name, file.size, hashlib.sha256(data).hexdigest()))
+    return found
+
+
+def dates_of(submission: Submission, deadline: datetime | None) -> str:
+    """Return all that its late days follow from. The name of a Canvas file has the number of the upload."""
+    facts = set()
+    for attempt in (submission.attempt_of(person.key) for person in submission.people):
+        dates = [read_date(text) or text for text in (attempt.written_date, attempt.own_deadline)]
+        when = dates if attempt.written_date else attempt.at or attempt.name.rpartition("/")[2]
+        facts.add(f"{when} {attempt.is_late} {deadline}")
+    return repr(sorted(facts))
+
+
+def with_subject(stamp: str, subject: str) -> str:
+    """Add the second part. A question about the whole class has only that."""
+    return "-".join(filter(None, (stamp, subject and _digest(subject, 4))))
+
+
+def files_part(stamp: str) -> str:
+    """Return a stamp without its second part."""
+    return stamp.partition("-")[0]
+
+
+def _digest(text: str, length: int) -> str:
+    data = hashlib.sha256(text.encode("utf-8", "backslashreplace")).digest()
+    return "".join(_LETTERS[byte % len(_LETTERS)] for byte in data[:length])

@@ -16,17 +16,21 @@ from raftkit.commands.grade.people.decided_points import decided_grade, kept_mar
 from raftkit.commands.grade.people.decision import FIELDS, UNDECIDED, Decision, add_up, read_decision
 from raftkit.commands.grade.people.decision_lines import entries_in, yaml_text
 from raftkit.commands.grade.people.decision_record import (
+    NOTHING,
     DecisionRecord,
     ShownWork,
+    dates_of,
+    files_part,
+    files_stamp,
     merged,
     personal_stamp,
     record_keys,
+    with_subject,
 )
 from raftkit.commands.grade.people.decisions_table import decisions_in
 from raftkit.commands.grade.people.groups import PeopleByName, by_person, join_groups, submission_of
 from raftkit.commands.grade.people.late_days import LateRule
 from raftkit.commands.grade.people.roster import Roster
-from raftkit.commands.grade.people.stamps import NOTHING, dates_of, files_part, files_stamp, with_subject
 from raftkit.commands.grade.question import Topic
 from raftkit.commands.grade.submissions.submission import Attempt, Person, Submission, folded
 from raftkit.course.names import name_among

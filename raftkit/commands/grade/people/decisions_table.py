@@ -5,7 +5,7 @@ from collections.abc import Collection, Sequence
 from difflib import get_close_matches
 from pathlib import Path
 
-from raftkit.commands.grade.people.roster_words import HEADINGS
+from raftkit.commands.grade.people.matching import HEADINGS
 from raftkit.commands.grade.tables import read_table
 from raftkit.suite.yaml_document import Mapping, Scalar, SourceLocation, YamlNode
 from raftkit.suite.yaml_document import Sequence as NodeList

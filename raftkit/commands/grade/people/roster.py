@@ -11,6 +11,12 @@ from functools import cached_property
 from pathlib import Path
 
 from raftkit.commands.grade.people.matching import (
+    DUE_DATE,
+    HEADINGS,
+    NO,
+    NO_MARK,
+    NOT_PEOPLE,
+    STATUS,
     RosterRow,
     find_rows,
     group_name,
@@ -19,7 +25,6 @@ from raftkit.commands.grade.people.matching import (
     rows_in_file_names,
 )
 from raftkit.commands.grade.people.moodle_dates import DateCells
-from raftkit.commands.grade.people.roster_words import DUE_DATE, HEADINGS, NO, NO_MARK, NOT_PEOPLE, STATUS
 from raftkit.commands.grade.submissions.submission import (
     Person,
     Submission,

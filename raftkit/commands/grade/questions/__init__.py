@@ -7,18 +7,7 @@ To ask a new question, add a topic to ``question.py``, and a function to one of 
 """
 
 from raftkit.commands.grade.question import GradeQuestion, Topic
-from raftkit.commands.grade.questions import (
-    _code,
-    _copies,
-    _decided,
-    _editions,
-    _effects,
-    _lateness,
-    _points,
-    _tests,
-    _upload,
-    _zeros,
-)
+from raftkit.commands.grade.questions import _code, _decided, _facts, _lateness, _points, _tests, _upload
 from raftkit.commands.grade.questions._facts import ClassFacts
 
 __all__ = ["ClassFacts", "list_questions"]
@@ -35,9 +24,9 @@ _ABOUT_THE_CLASS = (
     _lateness.dates,
     _decided.ignored_columns,
     _decided.doubted_copies,
-    _zeros.zeros,
-    _copies.copies,
-    _editions.lenient_editions,
+    _tests.zeros,
+    _code.copies,
+    _code.lenient_editions,
 )
 _ABOUT_A_SUBMISSION = (
     _upload.strangers,
@@ -66,5 +55,5 @@ def list_questions(facts: ClassFacts) -> tuple[GradeQuestion, ...]:
     found += [
         question for one in facts.prepared for ask in _ABOUT_A_SUBMISSION for question in ask(facts, one)
     ]
-    found = [_effects.with_effects(facts, question) for question in found]
+    found = [_facts.with_effects(facts, question) for question in found]
     return tuple(sorted(found, key=lambda question: list(Topic).index(question.topic)))

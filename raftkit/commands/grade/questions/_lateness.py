@@ -5,12 +5,11 @@ from datetime import datetime
 from fractions import Fraction
 
 from raftkit.commands.grade.people.decision import Decision
+from raftkit.commands.grade.people.decision_record import NOTHING
 from raftkit.commands.grade.people.late_days import LateRule
 from raftkit.commands.grade.people.moodle_dates import contradicts_status, days_in, read_date
-from raftkit.commands.grade.people.stamps import NOTHING
 from raftkit.commands.grade.question import Topic
-from raftkit.commands.grade.questions._effects import effect_of_rubric
-from raftkit.commands.grade.questions._facts import ClassFacts, Questions, in_rubric
+from raftkit.commands.grade.questions._facts import ClassFacts, Questions, effect_of_rubric, in_rubric
 from raftkit.commands.grade.submissions.same_code import some_names
 from raftkit.commands.grade.submissions.submission import Attempt, Person, Submission, UnpackedSubmission
 from raftkit.support.text import pluralize

@@ -7,8 +7,14 @@ from raftkit.commands.grade.gradebook import NEEDS_PACKAGE, StudentGrade, TestGr
 from raftkit.commands.grade.output._tables import number
 from raftkit.commands.grade.people.decision_lines import yaml_text
 from raftkit.commands.grade.question import Topic
-from raftkit.commands.grade.questions._effects import effect_of_rubric
-from raftkit.commands.grade.questions._facts import MOST_CHOICES, ClassFacts, Offer, Questions, in_rubric
+from raftkit.commands.grade.questions._facts import (
+    MOST_CHOICES,
+    ClassFacts,
+    Offer,
+    Questions,
+    effect_of_rubric,
+    in_rubric,
+)
 from raftkit.commands.grade.submissions.submission import Person, UnpackedSubmission
 from raftkit.model import SECOND, Limits
 from raftkit.support.option_values import size_text

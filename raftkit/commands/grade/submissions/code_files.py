@@ -10,8 +10,7 @@ from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.contract import Location, app_files, has_own_service, locate, modules_imported_by, parse_python
 from raftkit.course.editions import is_package
 from raftkit.course.go.course_files import TESTER_PACKAGES, is_course_file, is_harness, with_imported
-from raftkit.course.go.reader import WITHOUT_GO
-from raftkit.course.go.text import built_files, head_of, outlines, read_text, source_files
+from raftkit.course.go.text import WITHOUT_GO, built_files, head_of, outlines, read_text, source_files
 from raftkit.course.import_statements import read_imports
 from raftkit.errors import ContractError
 

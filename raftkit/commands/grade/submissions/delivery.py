@@ -13,14 +13,12 @@ from raftkit.commands.grade.submissions.archives import ARCHIVES, CLOSED, Packed
 from raftkit.commands.grade.submissions.delivery_forms import (
     ANONYMOUS,
     Piece,
-    newest_copies,
-    recognize,
-    upload_number,
-)
-from raftkit.commands.grade.submissions.delivery_receipts import (
     blackboard_person,
     gradescope_people,
+    newest_copies,
+    recognize,
     sakai_moment,
+    upload_number,
 )
 from raftkit.commands.grade.submissions.submission import Attempt, Person, Submission, key_for, text_of
 from raftkit.commands.grade.submissions.unpack import (

@@ -7,8 +7,8 @@ from pathlib import Path
 
 from raftkit.commands.grade.submissions.archives import files_at
 from raftkit.commands.grade.submissions.code_files import code_files, reachable_files
+from raftkit.commands.grade.submissions.implementation_search import are_same
 from raftkit.commands.grade.submissions.submission import Attempt, Submission, UnpackedSubmission
-from raftkit.commands.grade.submissions.versions import are_same
 from raftkit.contract import defines_raft, has_make, is_test, raft_file
 
 MOST_RAFTS = 5

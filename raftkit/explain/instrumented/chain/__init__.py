@@ -8,7 +8,7 @@ still wrong when the failure, or the next step on the way there, depended on it:
     S0 sets matchIndex[1] too high                     spoils one, and depends on nothing that is wrong
 
 ``_damage.py`` says what a step spoils, and for how long. ``_reads.py`` says what a failure or a step depends on.
-``_waits.py`` does both for a standstill, where a step is missing and no value is wrong.
+``_search.py`` does both for a standstill, where a step is missing and no value is wrong.
 
 The links follow the flow of data in Figure 2; the run is not repeated without the step. A chain proves a cause only
 if each link is about the same entry, term or value. Any other chain gives a hint.
@@ -19,7 +19,6 @@ counts only if it fills more than half of the wait that failed. A lock that is s
 taken.
 """
 
-from raftkit.explain.instrumented.chain._search import Chains
-from raftkit.explain.instrumented.chain._waits import lately_ns
+from raftkit.explain.instrumented.chain._search import Chains, lately_ns
 
 __all__ = ["Chains", "lately_ns"]

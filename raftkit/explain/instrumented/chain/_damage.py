@@ -6,7 +6,7 @@ from functools import cache, partial
 from itertools import pairwise, takewhile
 from typing import TypeVar
 
-from raftkit.explain.instrumented.chain._values import (
+from raftkit.explain.instrumented.chain._reads import (
     ALL,
     Damage,
     Part,
@@ -17,12 +17,11 @@ from raftkit.explain.instrumented.chain._values import (
     message,
     only,
 )
-from raftkit.explain.last_wait import LastWait
+from raftkit.explain.standstill import LastWait
 from raftkit.invariants.harm import Harm
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import END, Life, Place, TraceMark, Write
-from raftkit.invariants.recording.log import Log
-from raftkit.invariants.recording.variables import Field
+from raftkit.invariants.recording.log import Field, Log
 from raftkit.invariants.rules.requests import COMMIT
 from raftkit.invariants.violation import Violation
 from raftkit.invariants.violation_kinds import ViolationKind

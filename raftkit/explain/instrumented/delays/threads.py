@@ -115,7 +115,7 @@ def _held_while_waiting(history: History, lock: HeldLock, taken: Place) -> Viola
 
 @rule(holds_while_members_change=True)
 def swallowed_errors(history: History) -> Iterator[Violation]:
-    """Yield the exceptions that were caught. ``caught_errors.py`` decides whether a failure depends on one."""
+    """Yield the exceptions that were caught. ``blame.py`` decides whether a failure depends on one."""
     caught: dict[tuple[int, str], list[tuple[Place, Caught]]] = {}
     for place, error in history.records_of(None, Caught):
         if error.stack and error.type not in EXPECTED:

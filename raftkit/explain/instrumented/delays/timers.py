@@ -10,8 +10,8 @@ from raftkit.explain.instrumented.lines.targets import targets_of
 from raftkit.invariants.recording.execution import Execution
 from raftkit.invariants.recording.history import APPEND, VOTE, History
 from raftkit.invariants.recording.incarnation import END, Life, Place, TraceMark, Write
+from raftkit.invariants.recording.log import CANDIDATE, LEADER, Field
 from raftkit.invariants.recording.program import mentions
-from raftkit.invariants.recording.variables import CANDIDATE, LEADER, Field
 from raftkit.invariants.rule import rule
 from raftkit.invariants.violation import SENDS, STALL_NS, Flaw, Omitted, Taken, Violation
 from raftkit.invariants.violation_kinds import TIMER, ViolationKind

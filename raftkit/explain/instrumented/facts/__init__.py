@@ -7,12 +7,11 @@
 
 A fact blames nothing. It helps where the bug is an omission, or lies in another thread than the marked line.
 
-``_choice.py`` orders the facts, and ``_checked.py`` has the variables of each rule and cause. The row is laid out in
-``raftkit/report/failure/field_facts.py``.
+``_choice.py`` orders the facts, and ``_choice.py`` has the variables of each rule and cause. The row is laid out in
+``raftkit/report/failure/rows.py``.
 """
 
-from raftkit.explain.instrumented.facts._checked import connected_lives
-from raftkit.explain.instrumented.facts._choice import field_facts
+from raftkit.explain.instrumented.facts._choice import connected_lives, field_facts
 from raftkit.explain.instrumented.facts._last_change import change_at
 
 __all__ = ["change_at", "connected_lives", "field_facts"]

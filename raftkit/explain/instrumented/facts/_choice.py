@@ -1,25 +1,28 @@
 """Puts the facts in order, the most telling first."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from itertools import chain, islice
 
-from raftkit.explain.instrumented.facts._checked import (
-    checked_paths,
-    connected_lives,
-    lagging_paths,
-    stalled_fields,
+from raftkit.course.syntax_tree import Form, SyntaxNode
+from raftkit.explain.instrumented.facts._last_change import (
+    FieldAt,
+    RecordedFields,
+    is_of_constructor,
+    is_time,
+    timer_fields,
+    unset_request_fields,
 )
-from raftkit.explain.instrumented.facts._last_change import FieldAt, RecordedFields, is_of_constructor
-from raftkit.explain.instrumented.facts._read import read_paths
-from raftkit.explain.instrumented.facts._timers import is_time, timer_fields
-from raftkit.explain.instrumented.facts._unset import unset_request_fields
+from raftkit.invariants.recording.field_values import name_in_source
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import END, Life, Place
-from raftkit.invariants.recording.program import mentions
-from raftkit.invariants.recording.variables import Field
-from raftkit.model import Code, Failure, FieldFact
-from raftkit.model.failure_kinds import Trait, has_trait, is_overdue
+from raftkit.invariants.recording.log import LEADER, Field
+from raftkit.invariants.recording.program import Program, mentions
+from raftkit.invariants.recording.records import Site, SiteKind
+from raftkit.model import Code, Failure, FieldFact, SourceLine
+from raftkit.model import paper_rules as paper
+from raftkit.model.failure_kinds import Trait, has_trait, is_overdue, rule_of
+from raftkit.trace import Applied, Connected, Disconnected, ServerCrashed, SnapshotApplied
 
 MOST_READ = 2
 """Fields of the shown lines that come before those of the check."""
@@ -27,6 +30,40 @@ _LATE_TIMER = ("no_election", "timer_restarted_by_old_leader")
 _EARLY_TIMER = ("early_election", "split_votes")
 _ROUTINE = "dead|kill|stop|shutdown|running"
 """Each loop of a Raft reads such a flag."""
+_RULES_BY_VARIABLES = {
+    (Field.ROLE, Field.TERM, Field.VOTE): (paper.ELECTION, paper.ONE_LEADER, paper.MAJORITY_OF_VOTES),
+    (Field.TERM, Field.ROLE): (
+        paper.TERMS,
+        paper.GROWING_TERM,
+        paper.SAVED_TERM,
+        paper.CONTRACT,
+        paper.STEP_DOWN,
+    ),
+    (Field.VOTE, Field.TERM): (paper.ONE_VOTE,),
+    (Field.LOG, Field.VOTE): (paper.UP_TO_DATE,),
+    (Field.LOG, Field.BASE): (paper.LOG_MATCHING, paper.KEPT_ENTRIES, paper.CONFLICT, paper.FREED_ENTRIES),
+    (Field.NEXT, Field.LOG): (paper.GO_BACK, paper.CATCH_UP),
+    (Field.LOG, Field.COMMIT): (paper.REPLICATION, paper.STATE_MACHINE_SAFETY, paper.FOLLOWER_COMMIT),
+    (Field.MATCH, Field.COMMIT, Field.LOG): (paper.COMMIT, paper.COMMIT_OWN_TERM),
+    (Field.APPLIED, Field.COMMIT, Field.BASE): (paper.ORDER, paper.READ_INDEX),
+    (Field.BASE, Field.APPLIED, Field.COMMIT): (paper.SNAPSHOT, paper.AFTER_A_SNAPSHOT),
+    (Field.TERM, Field.VOTE, Field.LOG): (paper.PERSISTENCE,),
+}
+_VARIABLES = {rule.text: variables for variables, rules in _RULES_BY_VARIABLES.items() for rule in rules}
+_LAGGING = {
+    "next_not_raised": Field.NEXT,
+    "refusals_repeat": Field.NEXT,
+    "match_not_raised": Field.MATCH,
+    "commit_ignored": Field.COMMIT,
+    "not_applied": Field.APPLIED,
+    "snapshot_not_counted": Field.APPLIED,
+    "vote_not_noted": Field.VOTE,
+    "vote_not_cleared": Field.VOTE,
+    "acted_as_leader": Field.ROLE,
+}
+"""By cause: the variable that a missing statement should have written or tested. No shown line need read it."""
+DEEPEST_CALL = 3
+"""As in ``rf.lastTerm()``, which asks ``rf.log.at``, which asks ``rf.log.base``."""
 
 
 def field_facts(history: History, failure: Failure, step: Place | None) -> tuple[FieldFact, ...]:
@@ -180,3 +217,128 @@ def _before_mark(fields: RecordedFields, field: FieldAt, code: Code | None) -> F
     site = fields.history.program.sites[writes[-1].stack[0]]
     is_marked = (site.file, site.line) == (code.file, code.line)
     return field._replace(position=writes[-2].position) if is_marked else field
+
+
+def lagging_paths(history: History, failure: Failure) -> list[str]:
+    """Return the field that a cause misses a write or a test of, if there is one."""
+    cause = failure.explanation.cause if failure.explanation else ""
+    return [history.layout.likely_path(_LAGGING[cause])] if cause in _LAGGING else []
+
+
+def checked_paths(history: History, failure: Failure) -> list[str]:
+    """Return the fields that the rule of the cause is about, and then those of the check's rule."""
+    rules = (failure.explanation.rule if failure.explanation else "", rule_of(failure.kind).text)
+    variables = [variable for rule in rules for variable in _VARIABLES.get(rule, ())]
+    if not variables and failure.code is None and rule_of(failure.kind) is paper.SUITE_CHECK:
+        # A test's own check, such as "got index 2 but expected 1", is mostly about the log.
+        variables = [Field.LOG, Field.COMMIT, Field.TERM]
+    paths = map(history.layout.likely_path, variables)
+    return [*dict.fromkeys(filter(None, paths))]
+
+
+def connected_lives(history: History) -> list[Life]:
+    """Return the incarnations that run at the end, other than those that the test has disconnected."""
+    changes = (each for each in history.events if isinstance(each, Connected | Disconnected | ServerCrashed))
+    is_connected = {change.server: type(change) is Connected for change in changes}
+    lives = {life.server: life for life in history.lives}
+    return [life for server, life in sorted(lives.items()) if is_connected.get(server, True)]
+
+
+def stalled_fields(history: History) -> Iterator[FieldAt]:
+    """Yield the fields at which commands stop on their way from the leader's log to the slowest follower's service."""
+    lives = connected_lives(history)
+    leaders = [life for life in lives if life.state_at(END).role == LEADER]
+    leader = max(leaders, key=lambda life: life.state_at(END).term or 0, default=None)
+    follower = min((life for life in lives if life is not leader), key=_progress, default=None)
+    if leader is None or follower is None:
+        return
+    for life, variable in _first_stalled_stage(leader, follower):
+        slot = follower.server + life.first_id if variable in (Field.NEXT, Field.MATCH) else None
+        yield FieldAt(life, history.layout.likely_path(variable), slot=slot)
+
+
+def _progress(life: Life) -> tuple[int, int]:
+    """Return the last index that a server has applied, and that of its log."""
+    applied = (mark.event.index for mark in life.emitted if isinstance(mark.event, Applied | SnapshotApplied))
+    return max(applied, default=0), log.last if (log := life.state_at(END).log) else 0
+
+
+def _first_stalled_stage(leader: Life, follower: Life) -> list[tuple[Life, Field]]:
+    ahead, behind = leader.state_at(END), follower.state_at(END)
+    if ahead.log is None or behind.log is None or any(ahead.log.lacking_in(behind.log)):
+        return [(follower, Field.LOG), (leader, Field.NEXT), (leader, Field.LOG)]
+    if (ahead.commit or 0) < ahead.log.last:
+        return [(leader, Field.COMMIT), (leader, Field.MATCH), (leader, Field.LOG)]
+    if (behind.commit or 0) < ahead.log.last:
+        return [(follower, Field.COMMIT), (leader, Field.COMMIT), (follower, Field.LOG)]
+    slowest = min(follower, leader, key=_progress)
+    return [(slowest, Field.APPLIED), (slowest, Field.COMMIT), (slowest, Field.LOG)]
+
+
+def read_paths(program: Program, code: Code, paths: Iterable[str]) -> list[str]:
+    """Return those of the paths that the shown lines read, also through their callees; the marked line's first."""
+    lines = sorted(code.lines, key=lambda line: (line.function != code.function, abs(line.line - code.line)))
+    shown = [*filter(None, (_find_statement(program, line) for line in lines))]
+    sources = [
+        source for site, line in shown for source in _assignments_before(program, site, line, site.syntax)
+    ]
+    seen: set[str] = set()
+    names = [*_fields_of_arguments(program, code)]
+    names += [name for each in (*shown, *sources) for name in _names_read(program, *each, seen, DEEPEST_CALL)]
+    ranks = {name: rank for rank, name in enumerate(dict.fromkeys(names))}
+    return sorted(
+        (path for path in paths if name_in_source(path) in ranks),
+        key=lambda path: ranks[name_in_source(path)],
+    )
+
+
+def _fields_of_arguments(program: Program, code: Code) -> Iterator[str]:
+    """After a crash in ``termAt(prev)``, yield the fields from which the callers have computed that argument."""
+    if code.caller is None:
+        return
+    functions = {line.function for line in code.lines}
+    for site, line in filter(None, (_find_statement(program, shown) for shown in code.lines)):
+        calls = [
+            call for call in site.syntax.all(Form.CALL) if call.callee in functions and call.line == line
+        ]
+        for argument in (argument for call in calls for argument in call.arguments):
+            yield from (node.field for node in program.fields_in(site, argument))
+            for source, source_line in _assignments_before(program, site, line, argument):
+                yield from _names_read(program, source, source_line, set(), DEEPEST_CALL)
+
+
+def _find_statement(program: Program, line: SourceLine) -> tuple[Site, int] | None:
+    """Return the statement of a line, with the line's own number. The declaration of a constant has none."""
+    number = program.site_at(line.file, line.line)
+    if number is None or line.line > program.sites[number].last_line:
+        return None
+    return program.sites[number], line.line
+
+
+def _keys_at(statement: SyntaxNode, line: int | None) -> set[str]:
+    """Return the names in one line of a statement; in all its lines for None."""
+    return {node.key for node in statement.walk() if line in (None, node.line)}
+
+
+def _assignments_before(
+    program: Program, site: Site, line: int, within: SyntaxNode
+) -> Iterator[tuple[Site, int]]:
+    """Yield the lines that give a line its variables, such as ``prev := rf.nextIndex[i] - 1`` for ``rf.log[prev]``."""
+    used = _keys_at(within, line).intersection(site.reads)
+    for other in (program.sites[number] for number in reversed(program.functions[site.function])):
+        if other.file == site.file and other.line < site.line:
+            yield from ((other, part.line) for part in other.assigns if part.name in used)
+
+
+def _names_read(program: Program, site: Site, line: int | None, seen: set[str], depth: int) -> Iterator[str]:
+    """Yield the fields in a line of a statement, and those in the functions whose results it uses."""
+    if program.only_prints(site):
+        return
+    fields = (each for each in program.fields_in(site, site.syntax) if line in (None, each.line))
+    yield from (each.field for each in fields if each.field in site.reads)
+    uses_result = bool(site.assigns) or site.kind is not SiteKind.PLAIN or len(site.calls) > 1
+    for function in site.calls if uses_result and depth else ():
+        if function in _keys_at(site.syntax, line) and function not in seen:
+            seen.add(function)
+            for inner in (program.sites[number] for number in program.functions.get(function, ())):
+                yield from _names_read(program, inner, None, seen, depth - 1)

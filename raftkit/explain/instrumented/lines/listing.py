@@ -5,19 +5,23 @@ from dataclasses import replace
 from functools import cached_property
 from itertools import filterfalse
 
-from raftkit.explain.instrumented.lines.excerpt import LINES_OF_A_STATEMENT, Excerpt, Lead
+from raftkit.explain.instrumented.lines.excerpt import (
+    LINES_OF_A_STATEMENT,
+    Excerpt,
+    Lead,
+    MarkedPass,
+    values_text,
+)
 from raftkit.explain.instrumented.lines.flow import Flow, ValueUse, is_rpc
-from raftkit.explain.instrumented.lines.marked_pass import MarkedPass
 from raftkit.explain.instrumented.lines.omitted import instead_of
 from raftkit.explain.instrumented.lines.related_statements import Leads
 from raftkit.explain.instrumented.lines.taken import Trail, find_deciding_call, path_to_origin
-from raftkit.explain.instrumented.lines.values import values_text
 from raftkit.invariants.recording.execution import DEEPEST, Execution, Statement
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Place, TraceMark, Write
+from raftkit.invariants.recording.log import Field
 from raftkit.invariants.recording.program import ends_thread, mentions
 from raftkit.invariants.recording.records import Caught, SiteKind
-from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.violation import Flaw, Omitted, Taken
 from raftkit.invariants.violation_kinds import Inputs
 from raftkit.model import Code, CodeBasis, CodeMoment, SourceLine

@@ -5,33 +5,42 @@ thread has run it long before. None of these statements is proved to be wrong, s
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
 from functools import cached_property
 from itertools import islice, takewhile
 
 from raftkit.course.syntax_tree import Form
-from raftkit.explain.instrumented.lines.constructor import constructor_statements, place_for_fields
 from raftkit.explain.instrumented.lines.excerpt import Lead
 from raftkit.explain.instrumented.lines.flow import Flow, ValueUse
-from raftkit.explain.instrumented.lines.function_text import is_idle
-from raftkit.explain.instrumented.lines.log_start import find_half_move, place_of_write
-from raftkit.explain.instrumented.lines.loose_ends import LooseEnds, fields_set_by
+from raftkit.explain.instrumented.lines.function_text import LooseEnds, fields_set_by, is_idle
 from raftkit.explain.instrumented.lines.omitted import reaction_to
 from raftkit.explain.instrumented.lines.targets import targets_of
 from raftkit.invariants.recording.execution import LONGEST, Execution, Statement
-from raftkit.invariants.recording.field_values import name_in_source
+from raftkit.invariants.recording.field_values import FieldWrite, name_in_source
 from raftkit.invariants.recording.history import History
-from raftkit.invariants.recording.incarnation import Place, Write
+from raftkit.invariants.recording.incarnation import END, Life, Place, Write
+from raftkit.invariants.recording.log import OF_THE_LOG, Field
 from raftkit.invariants.recording.program import mentions
 from raftkit.invariants.recording.records import Caught, Site, SiteKind, TimeValue, Waiting
-from raftkit.invariants.recording.variables import OF_THE_LOG, Field
 from raftkit.invariants.violation import SENDS, Flaw, Omitted, Taken
-from raftkit.model import RAISED
+from raftkit.model import RAISED, Code
 
 FIRST, CLOSE, SOURCE, NEAR, FAR = -1.5, 0.0, 0.8, 1.5, 3.0
 """Distances in an excerpt. The step itself has 0, so the lines around a ``FIRST`` lead come before those around it."""
 MOST_FIELDS = 2
 _TOGETHER = ((Field.TERM, Field.VOTE, Field.ROLE), OF_THE_LOG, (Field.NEXT, Field.MATCH))
 """Variables that Raft mostly changes in one step."""
+LAST_STATEMENTS = 5
+_KINDS_OF_FIELD = (
+    "^(peers|me|persister|applych.*)$",
+    "commit|applied",
+    "next|match",
+    "cond|^mu|lock|wake",
+    "time|tick|deadline",
+    "term|vote|^logs?$|role|state",
+    "ch(an)?$",
+)
+"""A constructor mostly sets the fields of one kind together."""
 
 
 def _changed_together(missing: Omitted) -> list[Field]:
@@ -277,3 +286,76 @@ class Leads:
                 ]
         found.sort(key=lambda each: (each[0], -each[1].position))
         return [place_of_write(place.life, write) for _, write in found]
+
+
+# Finds the step that has moved the start of a log, and has left one of the fields for that start behind.
+#
+# A Raft keeps that start in up to three fields, such as ``lastIncludedIndex``, ``lastIncludedTerm`` and ``log.offset``.
+# If ``Snapshot`` forgets one of them, the failure shows much later, at a line that is right.
+
+_LOG_START = "^(last(includ|snap).*|snap.*|base|first|start)(index|idx|term)$|^(log)?(base|offset)$"
+
+
+def find_half_move(history: History, place: Place) -> Place | None:
+    """Return the last write of such a field before a place, if another one still has its first value."""
+    moved, is_any_left = [], False
+    for path, all_writes in history.writes_of(place.life).items():
+        writes = [each for each in all_writes if each.position <= place.position]
+        if not (writes and mentions(_LOG_START, [name_in_source(path)]) and _is_of_log(path)):
+            continue
+        if writes[-1].value in (0, -1):
+            is_any_left = is_any_left or all(each.value in (0, -1) for each in writes)
+        elif writes[-1].stack and _has_moved(path, writes[-1].value):
+            moved.append(writes[-1])
+    if not (moved and is_any_left):
+        return None
+    move = place_of_write(place.life, max(moved, key=lambda each: each.position))
+    is_under_way = (move.at_ns, move.thread) == (place.at_ns, place.thread)
+    return None if is_under_way else move
+
+
+def place_of_write(life: Life, write: FieldWrite) -> Place:
+    """Return where a field was written, whether or not it is a variable of Figure 2."""
+    return Place(life, write.turn.thread, write.position, write.turn.at_ns, write.turn.line, write.stack)
+
+
+def _is_of_log(path: str) -> bool:
+    """A snapshot that waits for the applier has such fields, too."""
+    return not mentions("wait|pend|msg|arg|req|appl|install", [path])
+
+
+def _has_moved(path: str, value: object) -> bool:
+    """An index may begin at 1, and a term does not."""
+    return type(value) is int and (value > 1 or mentions("term$", [path]))
+
+
+def constructor_statements(execution: Execution) -> list[Statement]:
+    """Return the statements that a constructor itself has run, the latest first. It may have crashed."""
+    life = execution.life
+    if life.born:
+        statements = execution.before_in_thread(life.born.position, life.born.thread)
+    else:
+        statements = execution.before_in_thread(END, life.turns[0][1].thread if life.turns else -1)
+    return [each for each in statements if each.depth == 1]
+
+
+def place_for_fields(execution: Execution, names: set[str]) -> list[Statement]:
+    """Return the constructor's statement beside which these fields would be set; none if it sets no field."""
+    own = constructor_statements(execution)
+    setting = [each for each in own if any(not part.is_local for part in each.site.assigns)]
+    kind = next((each for each in _KINDS_OF_FIELD if mentions(each, names)), "")
+    alike = [each for each in setting if mentions(kind, [part.name for part in each.site.assigns])] or setting
+    return alike[len(alike) // 2 :][:1]
+
+
+def with_end_of_constructor(history: History, code: Code) -> Code:
+    """Add to the head of a function that nothing calls the lines where a Raft restores its state and starts loops."""
+    ran = [
+        each
+        for life in history.lives[:1]
+        for each in constructor_statements(Execution(history.recording, life))
+    ]
+    places = sorted({(each.site.file, each.site.line, each.site.function) for each in ran})[-LAST_STATEMENTS:]
+    lines = (*code.lines[:2], *(history.program.line(*place) for place in places))
+    excerpt = tuple(replace(line, rank=rank) for rank, line in enumerate(lines))
+    return replace(code, excerpt=excerpt, in_full=excerpt)

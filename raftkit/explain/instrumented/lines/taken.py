@@ -10,9 +10,9 @@ from raftkit.course.syntax_tree import NO_SYNTAX, VARIABLE_MARK, Form, SyntaxNod
 from raftkit.explain.instrumented.lines import reasons
 from raftkit.explain.instrumented.lines.flow import CALLERS, FARTHEST, Flow, ValueUse, variables_of
 from raftkit.invariants.recording.incarnation import Place, TraceMark, Write
+from raftkit.invariants.recording.log import Field
 from raftkit.invariants.recording.program import Program, mentions
 from raftkit.invariants.recording.records import Site, SiteKind
-from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.violation import Flaw, Taken
 from raftkit.trace import Applied, RpcSent
 from raftkit.trace.messages import normalize_name

@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 
 from raftkit.invariants.recording.history import History
+from raftkit.invariants.recording.log import Field
 from raftkit.invariants.recording.program import Program, mentions
 from raftkit.invariants.recording.records import Site, SiteKind
-from raftkit.invariants.recording.variables import Field
 from raftkit.invariants.violation import Omitted
 
 _ROLES = "follow|cand|lead"

@@ -1,21 +1,19 @@
 """What the fields of a service above Raft did in an instrumented run. These are facts; no rule judges them.
 
-``_jobs`` reads the recording, ``_facts`` chooses the row ``fields``, and ``_stored`` makes what ``why --field`` lists.
-``_fate_of_write`` has the facts of a lost or doubled write, and ``_shared_tables`` those of too large snapshots.
+``_stored`` reads the recording, ``_facts`` chooses the row ``fields``, and ``_stored`` makes what ``why --field``
+lists. ``_facts`` has the facts of a lost or doubled write, and ``_facts`` those of too large snapshots.
 """
 
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from raftkit.explain.instrumented.service._facts import facts_of_call
-from raftkit.explain.instrumented.service._jobs import ServiceRun
-from raftkit.explain.instrumented.service._shared_tables import shared_tables
-from raftkit.explain.instrumented.service._stored import service_changes
-from raftkit.explain.instrumented.states import write_states
+from raftkit.explain.instrumented.field_changes import write_states
+from raftkit.explain.instrumented.service._facts import facts_of_call, shared_tables
+from raftkit.explain.instrumented.service._stored import ServiceRun, service_changes
 from raftkit.invariants.recording.records import Recording
 from raftkit.model import SAVED_SIZES, Failure
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 __all__ = ["with_service_fields"]
 

@@ -10,9 +10,8 @@ from raftkit.explain.instrumented.lines.flow import Flow, ValueUse
 from raftkit.invariants.recording.field_values import FieldWrite, name_in_source
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.incarnation import Write
-from raftkit.invariants.recording.log import Entries
+from raftkit.invariants.recording.log import OF_THE_LOG, Entries, Field
 from raftkit.invariants.recording.records import SiteKind
-from raftkit.invariants.recording.variables import OF_THE_LOG, Field
 from raftkit.invariants.violation import Flaw, Omitted, Taken, Violation
 from raftkit.model import paper_rules as paper
 

@@ -9,7 +9,7 @@ import { moment } from "./text.js";
 
 /**
  * Time, line of the trace, the value from then on, and the change in words. A crash and the end of the recording have
- * no value. The texts are escaped already, in ``raftkit/report/timeline/_fields.py``.
+ * no value. The texts are escaped already, in ``raftkit/report/timeline/_embedded_data.py``.
  * @typedef {[number, number, string, string]} FieldMark
  */
 

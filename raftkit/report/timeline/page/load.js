@@ -70,7 +70,7 @@
  */
 
 /**
- * What raftkit has read from the trace, in ``raftkit/report/timeline/_reading.py``.
+ * What raftkit has read from the trace, in ``raftkit/report/timeline/_embedded_data.py``.
  * @typedef {object} Reading
  * @property {string[]} texts
  * @property {number[]} sentences  For each event, the number of its text.

@@ -13,7 +13,7 @@ import { moment } from "./text.js";
 /** @typedef {import("./app.js").App} App */
 
 /**
- * The fields of a server, as ``ServerState`` in ``raftkit/explain/instrumented/states.py``. One that was not found is missing.
+ * The fields of a server, as ``ServerState`` in ``raftkit/explain/instrumented/field_changes.py``. One that was not found is missing.
  * @typedef {object} RecordedState
  * @property {number} server
  * @property {number} line

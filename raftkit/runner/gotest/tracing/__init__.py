@@ -6,10 +6,10 @@ and links in them, and ``events.py`` turns them into a trace. ``judging.py`` giv
 
 Checks and explanations of Raft share one build with taps: an environment variable says whether a run records only
 messages, also fields, or also statements. Reading these is work in Python, so with several jobs it runs in forks of
-the command (``raftkit/sessions/batch/workers/worker_processes.py``).
+the command (``raftkit/sessions/batch/workers/pool.py``).
 
 Where the trace is *blind*, correct servers can seem to break a rule, as after a killed Raft has won an election
-(``killed_rafts.py``). The oracles of messages, the invariants and the explainer all stop at that line.
+(``judging.py``). The oracles of messages, the invariants and the explainer all stop at that line.
 
 An instrumented run records one layer. Above Raft that is the service, unless Raft is to blame. Of a service, it
 records reads and changes of its data instead of statements.

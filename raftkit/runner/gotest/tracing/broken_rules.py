@@ -13,7 +13,7 @@ from raftkit.model.failure_kinds import rule_of
 from raftkit.runner.gotest.tracing.layout import title_of
 from raftkit.runner.gotest.tracing.tapped_run import WrittenTrace
 from raftkit.trace import Event
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 
 def bears_on_complaint(written: WrittenTrace, kind: str, events: Sequence[Event]) -> bool:

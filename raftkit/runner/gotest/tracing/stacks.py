@@ -6,8 +6,7 @@ from functools import cache
 from pathlib import Path
 
 from raftkit.course.go.course_files import is_course_file
-from raftkit.course.go.reader import GoReader
-from raftkit.course.go.text import package_files, read_text, statement_at
+from raftkit.course.go.text import GoReader, package_files, read_text, statement_at
 from raftkit.explain.waits import FileLine, with_chains
 from raftkit.model import Code, CodeBasis, SourceLine, ThreadPlace, machine_name
 from raftkit.runner.gotest.goroutines import Stack, read_stacks
@@ -15,7 +14,7 @@ from raftkit.runner.gotest.tracing import taps
 from raftkit.runner.gotest.tracing.tapped_run import TappedRun
 from raftkit.support.text import shorten
 from raftkit.trace import OperationCalled, RpcSent
-from raftkit.trace.run_history import RunHistory
+from raftkit.trace.history import RunHistory
 
 SHOWN_LINES, LONGEST_LINE = 4, 200
 

@@ -18,11 +18,10 @@ from typing import NamedTuple
 
 from raftkit.sessions.batch.plan.extra_run_budget import REFUSED_VOTES_PLACE, is_crash_run_due
 from raftkit.sessions.batch.plan.extra_runs import FollowUps
-from raftkit.sessions.batch.plan.gotest_follow_ups import GotestFollowUps
+from raftkit.sessions.batch.plan.gotest_follow_ups import GotestFollowUps, WorkLedger, round_of
 from raftkit.sessions.batch.plan.second_runs import EARLY_SEEDS, StressFollowUps, has_checks
 from raftkit.sessions.batch.plan.seeds import DoneSeeds
 from raftkit.sessions.batch.plan.spec import BatchSpec
-from raftkit.sessions.batch.plan.work_ledger import WorkLedger, round_of
 from raftkit.sessions.batch.record.journal import Entry
 
 ORDINARY_CPU_SECONDS = 0.015

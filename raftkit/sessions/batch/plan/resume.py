@@ -16,7 +16,7 @@ from raftkit.sessions.batch.plan.seeds import Seeds
 from raftkit.sessions.batch.plan.spec import BatchError, BatchSpec, PlannedTest, load_spec
 from raftkit.sessions.batch.record.batch_folder import lock_run
 from raftkit.sessions.batch.record.journal import JOURNAL_FILE, Entry, read_journal
-from raftkit.sessions.batch.record.run_folder import new_session_command
+from raftkit.sessions.batch.record.result_writer import new_session_command
 from raftkit.sessions.batch.tally.progress import RunProgress
 from raftkit.sessions.batch.views.summary import resume_command
 from raftkit.sessions.saved.history import STRESS_FILE

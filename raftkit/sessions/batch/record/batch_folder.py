@@ -1,15 +1,16 @@
 """Makes and locks the folder of a batch."""
 
+import fcntl
 import glob
 import os
 from collections.abc import Iterable
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from pathlib import Path
 
+from raftkit.errors import RaftkitError
 from raftkit.report.screen.terminal import say
 from raftkit.sessions.batch.plan.seeds import Seeds
 from raftkit.sessions.batch.plan.spec import BatchError, BatchSpec, PlannedTest, load_spec
-from raftkit.sessions.batch.record.folder_lock import lock_folder
 from raftkit.sessions.batch.record.journal import CAUSES_FILE, JOURNAL_FILE
 from raftkit.sessions.batch.tally.progress import RunProgress
 from raftkit.sessions.batch.views.summary import resume_command
@@ -21,6 +22,7 @@ from raftkit.support.text import sanitize_line
 
 _WRITTEN_NAMES = (RUN_FILE, JOURNAL_FILE, CAUSES_FILE, "Test*-[0-9]*", "versions/old", "versions/new")
 """What any batch may write into its folder. Extra runs add raftkit's own tests, and `bisect` adds two versions."""
+LOCK_FILE = ".lock"
 
 
 class UnwritableFolder(BatchError):
@@ -113,3 +115,30 @@ def begin_locked(
         progress = begin(spec, spare, jobs)
         progress.is_kept = False
     return progress
+
+
+class FolderInUse(RaftkitError):
+    """Another process has locked the folder."""
+
+
+def lock_folder(folder: Path, stack: ExitStack, what: str) -> None:
+    """Make a folder, and lock it until ``stack`` is closed or this process ends.
+
+    Args:
+        what: The kind of work, for the error: ``grading``.
+
+    Raises:
+        FolderInUse: Another process has the lock.
+        OSError: The folder cannot be written.
+    """
+    folder.mkdir(parents=True, exist_ok=True)
+    file = os.open(folder / LOCK_FILE, os.O_RDWR | os.O_CREAT, 0o644)
+    stack.callback(os.close, file)
+    with suppress(OSError):  # a file system without locks
+        try:
+            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            raise FolderInUse(
+                f"another {what} is running in {relative_path(str(folder))}\n"
+                "  try: wait until it ends, or use another folder"
+            ) from None

@@ -5,7 +5,7 @@ from dataclasses import replace
 from raftkit.sessions.batch.plan.crash_tests import crash_mode
 from raftkit.sessions.batch.plan.spec import BatchSpec
 from raftkit.sessions.batch.record.journal import Entry
-from raftkit.sessions.batch.record.run_folder import new_session_command
+from raftkit.sessions.batch.record.result_writer import new_session_command
 from raftkit.sessions.batch.tally.progress import RunProgress
 from raftkit.sessions.batch.tally.side_failures import ANY_SEED
 from raftkit.sessions.batch.views.reporters import BatchReporter

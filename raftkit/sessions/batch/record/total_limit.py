@@ -12,7 +12,7 @@ from raftkit.runner.judging.total_limit import TotalLimit
 from raftkit.sessions.batch.plan.spec import BatchSpec
 from raftkit.sessions.batch.record.journal import Entry
 from raftkit.sessions.batch.record.result_writer import result_of
-from raftkit.sessions.batch.tally.defects import stored_result
+from raftkit.sessions.batch.tally.failure_groups import stored_result
 from raftkit.sessions.batch.workers.task import BatchTask, TaskOutcome
 
 Outcome = TaskOutcome[BatchTask]

@@ -23,8 +23,7 @@ import msgspec
 
 from raftkit.model import INVARIANT_VIOLATION, SECOND, DroppedViolation, Failure, Verdict
 from raftkit.model.harshness import Harshness
-from raftkit.report.checks.check_extent import NONE_CHOSEN, CheckExtent
-from raftkit.report.checks.check_summary import CheckSummary, ReportedFinding
+from raftkit.report.checks.check_summary import NONE_CHOSEN, CheckExtent, CheckSummary, ReportedFinding
 from raftkit.report.defects import find_defects
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.explaining.safety_violations import is_safety_violation
@@ -37,8 +36,8 @@ from raftkit.sessions.batch.plan.crash_tests import (
 from raftkit.sessions.batch.plan.spec import BatchSpec
 from raftkit.sessions.batch.record.checked_run import CheckedRun
 from raftkit.sessions.batch.record.journal import Entry
-from raftkit.sessions.batch.record.run_folder import case_folder
-from raftkit.sessions.batch.tally.defects import GROUPS_IN_SUMMARY, for_screen, reported_run
+from raftkit.sessions.batch.record.result_writer import case_folder
+from raftkit.sessions.batch.tally.failure_groups import GROUPS_IN_SUMMARY, for_screen, reported_run
 from raftkit.support.text import sanitize_line
 
 LATENESS_NS = (5 * SECOND, 15 * SECOND, 45 * SECOND)

@@ -19,8 +19,7 @@ from raftkit.model import DroppedViolation, SideFailure, Verdict, suspicions_of
 from raftkit.report.checks.check_summary import CheckSummary, ReportedFinding
 from raftkit.report.checks.finding_text import finding_listing
 from raftkit.report.defects import Defect
-from raftkit.report.ending import CommandEnding, Counts
-from raftkit.report.excused_parts import ExcusedParts
+from raftkit.report.ending import CommandEnding, Counts, ExcusedParts
 from raftkit.report.files.json_report import VERSIONS
 from raftkit.report.files.report_files import ReportFiles
 from raftkit.report.reported_result import ReportedResult
@@ -32,9 +31,14 @@ from raftkit.sessions.batch.plan.planner import Planner, has_extra_runs
 from raftkit.sessions.batch.plan.second_runs import EARLY_SEEDS, LATER_WORK
 from raftkit.sessions.batch.plan.spec import BatchSpec
 from raftkit.sessions.batch.record.journal import Entry, earlier_runs
-from raftkit.sessions.batch.record.run_folder import remove_run_folder
-from raftkit.sessions.batch.tally.defects import GROUPS_IN_SUMMARY, BatchDefects, reported_run
-from raftkit.sessions.batch.tally.failure_groups import Group, Tally
+from raftkit.sessions.batch.record.result_writer import remove_run_folder
+from raftkit.sessions.batch.tally.failure_groups import (
+    GROUPS_IN_SUMMARY,
+    BatchDefects,
+    Group,
+    Tally,
+    reported_run,
+)
 from raftkit.sessions.batch.tally.findings import Findings
 from raftkit.sessions.batch.tally.run_warnings import RunWarnings
 from raftkit.sessions.batch.tally.side_failures import reported_side_failure

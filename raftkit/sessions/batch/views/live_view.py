@@ -14,7 +14,7 @@ from raftkit.report.screen.last_screen import COLUMNS
 from raftkit.report.screen.terminal import PlainScreen, TerminalScreen, is_terminal, open_screen, say
 from raftkit.sessions.batch.plan.second_runs import RERUNNING
 from raftkit.sessions.batch.record.journal import Entry
-from raftkit.sessions.batch.record.run_folder import repeat_run
+from raftkit.sessions.batch.record.result_writer import repeat_run
 from raftkit.sessions.batch.tally.counts import RunCount
 from raftkit.sessions.batch.tally.failure_groups import Group
 from raftkit.sessions.batch.tally.progress import RunProgress

@@ -18,8 +18,7 @@ from raftkit.report.files.junit import (
 from raftkit.report.screen.terminal import say
 from raftkit.sessions.batch.record.journal import Entry
 from raftkit.sessions.batch.tally.progress import RunProgress
-from raftkit.sessions.batch.views.live_page import LOOKS_SECONDS, LivePage
-from raftkit.sessions.batch.views.page_state import page_state
+from raftkit.sessions.batch.views.live_page import LOOKS_SECONDS, LivePage, page_state
 from raftkit.support.files import encode_json
 
 MOST_SKIPPED = 10_000

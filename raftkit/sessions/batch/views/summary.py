@@ -11,12 +11,12 @@ import msgspec
 from raftkit.explain.server_names import short_headline
 from raftkit.model import SECOND, Blame, Result, Verdict
 from raftkit.model.harshness import Harshness
-from raftkit.report.checks.app_notes import covered_lines, variable_lines
 from raftkit.report.checks.finding_text import (
     beside_defects,
     closing_findings,
     with_style,
 )
+from raftkit.report.checks.unchecked import covered_lines, variable_lines
 from raftkit.report.defects import Defect
 from raftkit.report.failure.advised_commands import advised_commands, more_text
 from raftkit.report.failure.needs import needs_row
@@ -28,12 +28,10 @@ from raftkit.report.screen.console import in_one_row
 from raftkit.report.screen.last_screen import COLUMNS, closing_lines
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.sessions.batch.plan.spec import BatchSpec
-from raftkit.sessions.batch.record.run_folder import case_folder, repeat_run
-from raftkit.sessions.batch.tally.counts import Line, RunCount, counts_table, has_rates
-from raftkit.sessions.batch.tally.defects import GROUPS_IN_SUMMARY, BatchDefects
-from raftkit.sessions.batch.tally.failure_groups import Group
+from raftkit.sessions.batch.record.result_writer import case_folder, repeat_run
+from raftkit.sessions.batch.tally.counts import Line, RunCount, counts_table, has_rates, sentence
+from raftkit.sessions.batch.tally.failure_groups import GROUPS_IN_SUMMARY, BatchDefects, Group
 from raftkit.sessions.batch.tally.progress import RunProgress
-from raftkit.sessions.batch.tally.statistics import sentence
 from raftkit.sessions.saved.text import blame_in, drawn_in, explanation_lines
 from raftkit.support.paths import relative_path
 from raftkit.support.processes.stats import command_seconds

@@ -11,14 +11,13 @@ from raftkit.errors import ContractError
 from raftkit.model import STATE_INVARIANTS, Result
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunnerClient
-from raftkit.runner.conditions import Conditions
 from raftkit.runner.explaining.failure_signature import FailureSignature
 from raftkit.runner.explaining.rerun_limits import can_be_checked, why_not_checked
 from raftkit.runner.repeating.recipe import SUITE_COPY
-from raftkit.runner.request import RunRequest
+from raftkit.runner.request import Conditions, RunRequest
 from raftkit.sessions.batch.plan.extra_runs import FirstRun, SuiteCheck
 from raftkit.sessions.batch.record.checked_run import CheckedRun
-from raftkit.sessions.batch.record.run_folder import remove_run_folder, suite_of
+from raftkit.sessions.batch.record.result_writer import remove_run_folder, suite_of
 from raftkit.sessions.batch.workers.task import BatchTask, TaskOutcome
 from raftkit.support.paths import TRACE_FILE
 from raftkit.support.slow_work import EXPLAINING, slow_work

@@ -7,7 +7,7 @@ import msgspec
 from raftkit.errors import Refusal
 from raftkit.model import Limits, Result, RunMode, Verdict
 from raftkit.runner.explaining.failure_signature import FailureSignature
-from raftkit.runner.purpose import ForFinding, ForVerdict
+from raftkit.runner.request import ForFinding, ForVerdict
 from raftkit.sessions.batch.plan.extra_runs import FirstRun, FollowUps
 from raftkit.sessions.batch.plan.spec import BatchSpec, PlannedTest
 from raftkit.sessions.batch.record.checked_run import CheckedRun

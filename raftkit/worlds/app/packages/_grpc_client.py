@@ -5,13 +5,14 @@ from contextlib import suppress
 from typing import Any, NoReturn, Self
 
 import grpc
+from grpc import ChannelConnectivity as State
 from grpc._channel import _InactiveRpcError, _RPCState
 
 from raftkit.model import SECOND
+from raftkit.simulator import Wait
 from raftkit.worlds.app import _mistakes
 from raftkit.worlds.app._network import GRPC, AppCall, AppReply, AppRequest
 from raftkit.worlds.app._server import AppServer
-from raftkit.worlds.app.packages._grpc_connectivity import Connectivity
 from raftkit.worlds.app.packages._grpc_messages import (
     CODES,
     Metadatum,
@@ -21,6 +22,8 @@ from raftkit.worlds.app.packages._grpc_messages import (
     status_reply,
 )
 from raftkit.worlds.app.packages.seams import replaces
+from raftkit.worlds.messages import Reach
+from raftkit.worlds.python._waits import loop_future
 
 RECONNECT_SECONDS = 0.1
 """The time between two tries of a call with ``wait_for_ready``."""
@@ -355,3 +358,70 @@ class _Channel(BaseChannel):
 @replaces(grpc.aio, "secure_channel")
 def _refuse_tls(server: AppServer, *_: Any, **__: Any) -> NoReturn:
     server.refuse(_mistakes.unsupported("TLS"))
+
+
+class Connectivity:
+    """The state of one channel. It connects at once when it can, without gRPC's pauses between attempts."""
+
+    def __init__(self, server: AppServer, target: str) -> None:
+        self._server, self._target = server, target
+        self._state = State.IDLE
+        self._waiters: list[Callable[[], object]] = []
+
+    def state(self, try_to_connect: bool = False) -> Any:
+        """Return the state. As in grpcio, an idle channel that is told to connect still answers that it is idle."""
+        self._update()
+        state = self._state
+        if try_to_connect and state not in (State.READY, State.SHUTDOWN):
+            self._server.network.try_to_connect(self._target)
+        if try_to_connect and state is State.IDLE:
+            self._enter(State.CONNECTING)
+            self._update()
+        return state
+
+    def shut_down(self) -> None:
+        """The channel is closed."""
+        self._enter(State.SHUTDOWN)
+
+    def wait_for_change(self, last: Any) -> None:
+        """Block the running thread until the state is another one."""
+        kernel = self._server.world.kernel
+        task = kernel.current
+        assert task is not None
+        if self.state() is last:
+            self._on_change(lambda: kernel.wake(task))
+            kernel.park(Wait(f"a change of its channel to {self._target}, which is {last.name}"))
+
+    async def wait_for_change_async(self, last_observed_state: Any) -> None:
+        """Like ``wait_for_change``, while other coroutines run."""
+        if self.state() is last_observed_state:
+            changed, wake = loop_future()
+            self._on_change(wake)
+            await changed
+
+    def wake_waiters(self) -> None:
+        """End all waits for a change."""
+        waiters, self._waiters = self._waiters, []
+        for wake in waiters:
+            wake()
+
+    def _on_change(self, wake: Callable[[], object]) -> None:
+        self._waiters.append(wake)
+        self._update()
+
+    def _update(self) -> None:
+        if self._state in (State.IDLE, State.SHUTDOWN):
+            return
+        # A cut link changes nothing: a connection does not notice it, and an attempt to connect gets no answer.
+        match self._server.network.reach(self._target):
+            case Reach.OPEN:
+                self._enter(State.READY)
+            case Reach.REFUSED:
+                self._enter(State.IDLE if self._state is State.READY else State.TRANSIENT_FAILURE)
+        if self._waiters:
+            self._server.links.on_next_change(self._update)
+
+    def _enter(self, state: Any) -> None:
+        if state is not self._state:
+            self._state = state
+            self.wake_waiters()

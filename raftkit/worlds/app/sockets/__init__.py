@@ -27,8 +27,7 @@ the request, and last by the order. If a doubt remains, the trace shows the repl
 
 from raftkit.worlds.app.sockets._calls import is_from_socket
 from raftkit.worlds.app.sockets._host import SocketHost
-from raftkit.worlds.app.sockets._modules import SOCKET_MODULES
-from raftkit.worlds.app.sockets._select import SocketSelector
+from raftkit.worlds.app.sockets._modules import SOCKET_MODULES, SocketSelector
 from raftkit.worlds.app.sockets._socket import resolve_host
 
 __all__ = [

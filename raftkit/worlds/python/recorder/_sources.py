@@ -19,8 +19,7 @@ from raftkit.simulator import compile_source
 from raftkit.support.paths import is_implementation_file, is_library_file
 from raftkit.support.processes.own_work import own_work
 from raftkit.worlds.messages import SourceLoaded
-from raftkit.worlds.python.recorder._hooks import Hooks, compile_recorded
-from raftkit.worlds.python.recorder._service_hooks import ServiceHooks
+from raftkit.worlds.python.recorder._hooks import Hooks, ServiceHooks, compile_recorded
 from raftkit.worlds.python.recorder._sites import Definitions, SourceStatement, find_statements
 
 _NO_FUNCTIONS = frozenset({"<module>", "<listcomp>", "<setcomp>", "<dictcomp>", "<genexpr>"})

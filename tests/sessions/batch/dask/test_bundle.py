@@ -7,9 +7,8 @@ import pytest
 
 from raftkit.sessions.batch.dask import ClusterError
 from raftkit.sessions.batch.dask import bundle as bundles
-from raftkit.sessions.batch.dask.bundle import Bundle, below, pack
+from raftkit.sessions.batch.dask.bundle import Bundle, WorkerFolder, below, pack
 from raftkit.sessions.batch.dask.version_check import engine, require_same_version
-from raftkit.sessions.batch.dask.worker_folder import WorkerFolder
 
 
 def submission(folder: Path) -> Path:

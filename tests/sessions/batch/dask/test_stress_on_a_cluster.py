@@ -16,8 +16,7 @@ from waiting import wait_for
 from raftkit.sessions.batch.dask import ClusterError
 from raftkit.sessions.batch.dask.bundle import pack
 from raftkit.sessions.batch.dask.cluster import DaskCluster
-from raftkit.sessions.batch.dask.pool import TaskChunk, run_chunk
-from raftkit.sessions.batch.dask.results import receive_outcomes
+from raftkit.sessions.batch.dask.pool import TaskChunk, receive_outcomes, run_chunk
 from raftkit.sessions.batch.dask.version_check import engine
 from raftkit.sessions.batch.record.journal import Entry, read_journal
 from raftkit.sessions.batch.workers.suite_worker import SuiteWorker

@@ -8,11 +8,10 @@ import msgspec
 import pytest
 
 from raftkit.model import Result, Verdict
-from raftkit.sessions.batch.dask import ClusterError, results
-from raftkit.sessions.batch.dask.bundle import Bundle
-from raftkit.sessions.batch.dask.results import EncodedChunk, EncodedOutcome, encode_outcome, receive_outcomes
+from raftkit.sessions.batch.dask import ClusterError, pool
+from raftkit.sessions.batch.dask.bundle import Bundle, WorkerFolder
+from raftkit.sessions.batch.dask.pool import EncodedChunk, EncodedOutcome, encode_outcome, receive_outcomes
 from raftkit.sessions.batch.dask.version_check import engine
-from raftkit.sessions.batch.dask.worker_folder import WorkerFolder
 from raftkit.sessions.batch.plan import spec
 from raftkit.sessions.batch.workers.task import RunTask, TaskOutcome
 
@@ -67,7 +66,7 @@ def test_nothing_is_noted_that_is_not_an_answer(task, data, says):
 
 
 def test_a_trace_that_grows_out_of_all_proportion_is_refused(task, monkeypatch):
-    monkeypatch.setattr(results, "MOST_TRACE_BYTES", 1000)
+    monkeypatch.setattr(pool, "MOST_TRACE_BYTES", 1000)
     with pytest.raises(ClusterError, match="a trace of more than"):
         list(receive_outcomes(chunk_of(told(RESULT, zlib.compress(b"0" * 2000))), [task]))
 

@@ -17,8 +17,7 @@ from raftkit.commands.grade.execution.worker import GradingWorker
 from raftkit.sessions.batch.dask import cluster as dask_cluster
 from raftkit.sessions.batch.dask.bundle import Bundle
 from raftkit.sessions.batch.dask.cluster import DaskCluster, TaskAnswer
-from raftkit.sessions.batch.dask.pool import DaskPool
-from raftkit.sessions.batch.dask.results import EncodedChunk, EncodedOutcome
+from raftkit.sessions.batch.dask.pool import DaskPool, EncodedChunk, EncodedOutcome
 from raftkit.sessions.batch.dask.version_check import ClusterError, engine
 from raftkit.sessions.batch.workers.task import RunTask, TaskFiles
 

@@ -6,7 +6,7 @@ from typing import Any
 import msgspec
 
 from raftkit.commands.grade.gradebook import StudentGrade
-from raftkit.commands.grade.output._feedback import score_notes
+from raftkit.commands.grade.output._test_results import score_notes
 from raftkit.commands.grade.output._visibility import redact_for_student
 from raftkit.commands.grade.output.pages._failure_groups import Case, Problem, student_problems
 from raftkit.commands.grade.output.pages._templates import render_page

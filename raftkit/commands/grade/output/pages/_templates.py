@@ -14,10 +14,9 @@ from raftkit.course.names import rename_tests
 from raftkit.explain.server_names import short_headline, short_server_names
 from raftkit.model import Failure, seconds
 from raftkit.report.failure.failure_layout import cause_rows, evidence_rows
-from raftkit.report.failure.field_facts import fact_lines
+from raftkit.report.failure.rows import fact_lines, wait_lines
 from raftkit.report.failure.short_failure import short_place
 from raftkit.report.failure.source_listing import code_place, listing
-from raftkit.report.failure.wait_rows import wait_lines
 from raftkit.report.reported_result import ReportedResult
 from raftkit.report.timeline import palette, policy_hash
 from raftkit.support.text import cut_lines, format_duration, pluralize, sanitize_lines

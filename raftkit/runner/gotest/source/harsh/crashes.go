@@ -22,7 +22,7 @@ const (
 	// As long as the longest pause of a pause site.
 	longestLateRequest = 900 * time.Millisecond
 	mostLateRequests   = 3
-	// This marks the repeats of raftkit/runner/gotest/tracing/late_requests.py.
+	// This marks the repeats of raftkit/runner/gotest/tracing/fewer_pauses.py.
 	lateRequestPlace = -1
 )
 

@@ -4,5 +4,5 @@ package raftkit_timing
 
 import _ "unsafe"
 
-// Turn stands in for the method, which _probes.py could not hide from Delve's `step`.
+// Turn stands in for the method, which _instrumenting.py could not hide from Delve's `step`.
 func Turn(l *Loop, place string) { l.Turn(place) }

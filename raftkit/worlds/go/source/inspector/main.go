@@ -21,7 +21,7 @@ import (
 	"strings"
 )
 
-// Whose a file is. raftkit/worlds/go/_inspector.py has the same words.
+// Whose a file is. raftkit/worlds/go/_helpers.py has the same words.
 const (
 	own    = "own"    // the submission's
 	given  = "given"  // the course's, for labs to use: labrpc, the persister

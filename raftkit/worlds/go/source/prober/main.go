@@ -159,7 +159,7 @@ func (f *file) isAddedByRaftkit(statement ast.Stmt) bool {
 	return strings.HasPrefix(text, "raftkit") || strings.HasPrefix(text, "Raftkit")
 }
 
-// site adds a ProbeSite of _probes.py, and returns its number.
+// site adds a ProbeSite of _instrumenting.py, and returns its number.
 func (f *file) site(function *ast.FuncDecl, node ast.Node) int {
 	sites = append(sites, row{f.name, lineAt(node.Pos()), lineAt(node.End()), function.Name.Name, node == function})
 	return len(sites) - 1

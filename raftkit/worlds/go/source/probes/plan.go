@@ -1,6 +1,6 @@
 package raftkit
 
-// What raftkit and the program tell each other, in files beside the program. raftkit/commands/debug/probe_files.py is
+// What raftkit and the program tell each other, in files beside the program. raftkit/commands/debug/dry_run.py is
 // the other side, and explains the fields.
 
 import (

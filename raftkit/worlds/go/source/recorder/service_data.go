@@ -1,7 +1,7 @@
 package recorder
 
 // The data of a service is a tree of structs, slices and maps. Each value in it has a path, such as shards[3].State.
-// raftkit/worlds/python/recorder/_service_data.py gives the same texts for Python.
+// raftkit/worlds/python/recorder/_service.py gives the same texts for Python.
 
 import (
 	"cmp"

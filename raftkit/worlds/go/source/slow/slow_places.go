@@ -1,6 +1,6 @@
 //go:build faketime
 
-// Decides which places are slow, and how long each pause is. raftkit/simulator/injected_pauses/_choice.py does the same for
+// Decides which places are slow, and how long each pause is. raftkit/simulator/injected_pauses/_holding.py does the same for
 // Python, and gives the reasons for the rules and their numbers.
 
 package RAFTKIT_PACKAGE

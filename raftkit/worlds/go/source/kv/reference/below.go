@@ -17,7 +17,7 @@ type Persister interface {
 	RaftStateSize() int
 }
 
-// MakeBelow starts a Raft that sends the user's own kind of ApplyMsg. _on_reference.py writes the constants.
+// MakeBelow starts a Raft that sends the user's own kind of ApplyMsg. _service.py writes the constants.
 func MakeBelow[M any](peers []*labrpc.ClientEnd, me int, persister Persister, applyCh chan<- M) *Raft {
 	own := make(chan raftapi.ApplyMsg)
 	rf := Make(peers, me, persister, own).(*Raft)
