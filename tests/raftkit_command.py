@@ -35,7 +35,7 @@ LIBRARIES = (
     "xdist.workermanage",
 )
 """What most commands import sooner or later, beside raftkit's own modules."""
-NOT_IMPORTED = ("__main__", ".dask", ".inline.app", ".worlds.sandbox.")
+NOT_IMPORTED = ("__main__", ".dask", ".worlds.app", ".worlds.sandbox.")
 """Parts of the names of modules that are programs, or that need an optional package."""
 
 if "COVERAGE_PROCESS_START" in os.environ:

@@ -104,9 +104,10 @@ ALLOWED = {
     *(("simulator/stdlib/_fakes.py", name) for name in ("select", "socket")),
     *((f"worlds/app/sockets/{file}.py", "socket") for file in ("_modules", "_socket")),
     ("worlds/app/sockets/_host.py", "socket.*"),
-    *((f"worlds/app/sockets/{file}.py", "selectors.*") for file in ("_loop", "_select")),
-    *(("worlds/app/sockets/_modules.py", name) for name in ("select.*", "selectors")),
-    *(("worlds/app/sockets/_modules.py", name) for name in ("select", "selectors")),
+    *(
+        ("worlds/app/sockets/_modules.py", name)
+        for name in ("select", "select.*", "selectors", "selectors.*")
+    ),
 }
 """The guard asks which real thread it is in, and sees others begin; it starts none. Stand-ins have the names of what
 they refuse or simulate."""

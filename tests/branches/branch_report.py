@@ -8,19 +8,19 @@ ROOT = Path(__file__).parents[2]
 RESULTS = ROOT / "build/coverage"
 DECIDING = {
     "oracles": "**/*",
-    "linearizability": "_check _history _models _pruning _refutation _search _versions",
+    "linearizability": "_check _counterexample _history _search _versions",
     "cluster/raft_group": "*",
     "runner": "deciding_run run_test",
-    "runner/setup": "left_out slow_runs",
-    "runner/instruments": "app app_compaction go_lab slowness_excuse",
-    "runner/judging": "diagnose killed_calls last_checks machine_check oracle_runner total_limit",
+    "runner/setup": "unsupported_tests slow_runs",
+    "runner/instruments": "app choose go_lab",
+    "runner/judging": "diagnose last_checks machine_check oracle_runner total_limit",
     "runner/child": "abnormal_result watchdog",
     "course": "complaints",
-    "runner/gotest": "deciding_run harsh rule_checker single_run verdict",
+    "runner/gotest": "deciding_run rule_checker single_run verdict",
     "runner/side_runs": "app_saving restart_check vote_trial",
-    "worlds/python/app": "_log_check _log_copy _state",
+    "worlds/app": "_log_check _state",
     "report": "ending",
-    "commands/grade": "scoring total_time execution/counted_runs people/decided_points people/late_days",
+    "commands/grade": "scoring execution/counted_runs people/decided_points people/late_days",
 }
 """The modules that decide verdicts and points, by their folder."""
 

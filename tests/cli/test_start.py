@@ -104,7 +104,7 @@ def test_the_command_ends_after_threads_and_exit_handlers_and_keeps_its_code(tmp
 
 
 RUNS_SUITES = {"pytest", "yaml", "structlog", "asyncio"} | {
-    f"raftkit.{name}" for name in ("suite", "cluster", "oracles", "worlds.inline", "explain.failure")
+    f"raftkit.{name}" for name in ("suite", "cluster", "oracles", "worlds.python", "explain.failure")
 }
 """What only the commands need that run raftkit's own tests, or that find the cause of a failure."""
 STORED_FAILURE = Path(__file__).parents[1] / "end_to_end/stored/v5/lab/tries/TestPersist12C-1"

@@ -37,7 +37,7 @@ _Job = Callable[[], None]
 # preparation or a side run is raftkit's, and so is all that a dropped try has used; see
 # ``raftkit/support/processes/own_work.py``.
 
-_INLINE_WORLD = "raftkit.worlds.python"
+_WORLDS_IN_PROCESS = ("raftkit.worlds.python", "raftkit.worlds.app")
 _HARNESS_MODULES = ("raftkit.cluster", "raftkit.oracles", "raftkit.runner", "raftkit.trace")
 _PLAIN = frozenset({dict, list, tuple, set, frozenset, int, float, str, bytes})
 _ALIGNMENT = 16
@@ -131,7 +131,7 @@ def _runs_the_world(frame: FrameType | None) -> bool:
     while frame is not None:
         if frame.f_builtins is not vars(builtins):  # each server has its own
             return True
-        if str(frame.f_globals.get("__name__")).startswith(_INLINE_WORLD):
+        if str(frame.f_globals.get("__name__")).startswith(_WORLDS_IN_PROCESS):
             return True
         frame = frame.f_back
     return False

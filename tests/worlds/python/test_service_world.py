@@ -1,4 +1,4 @@
-"""A key/value server and a clerk in the inline world: what is seen of them, and each way to break the contract."""
+"""A key/value server and a clerk in the Python world: what is seen of them, and each way to break the contract."""
 
 import textwrap
 from zlib import crc32

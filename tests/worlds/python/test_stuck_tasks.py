@@ -13,7 +13,7 @@ from raftkit.worlds.messages import Snapshot, TakeApply
 
 SECOND_NS = 1_000_000_000
 ASYNC = "import asyncio\n"
-SUITES = Path(__file__).parents[2] / "suites"
+SUITES = Path(__file__).parents[3] / "suites"
 
 BEGIN = """
 def begin(self):

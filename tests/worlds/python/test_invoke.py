@@ -1,4 +1,4 @@
-"""The inline world declares the optional parts of a Raft, calls their methods, and checks the answers."""
+"""The Python world declares the optional parts of a Raft, calls their methods, and checks the answers."""
 
 import msgspec
 import pytest
