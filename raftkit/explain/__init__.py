@@ -1,9 +1,9 @@
 """Why a run failed. ``failure.py`` is the entry, and has the finders in their order. ``analysis.py`` decides which of
 their results is the cause and which a hint, and keeps them from changing the failure's own facts.
 
-- ``story.py`` needs only the trace, which ``history.py`` indexes. ``from_trace/`` proposes causes, ``by_kind.py`` says
-  which of these are asked, and ``cause.py`` checks each proposal. ``moments/`` tells what led to the failure, and
-  ``service/`` explains the failures of a key/value service.
+- ``story.py`` needs only the trace, which ``raftkit.trace.history`` indexes. ``from_trace/`` proposes causes,
+  ``by_kind.py`` says which of these are asked, and ``cause.py`` checks each proposal. ``moments/`` tells what led to
+  the failure, and ``service/`` explains the failures of a key/value service.
 - ``unwritten.py`` knows what every Raft does, and so finds a function that is not written yet.
 - ``files/`` and ``slow_timers.py`` prove a cause by repeating the run with one difference.
 - ``go_source.py`` finds three mistakes in the text of a Go lab.

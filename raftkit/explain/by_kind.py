@@ -141,7 +141,7 @@ HARMS = {
     "ReadNotServed": Harm(0),
     "ReadNeverEnds": Harm.THREADS,
 }
-"""Which violations of an instrumented run can lead to a kind, where its traits do not tell."""
+"""Which violations of an instrumented run can lead to a kind of failure, where its traits do not tell."""
 
 
 _CONVICTING = Trait.SAFETY | Trait.AT_EVENT | Trait.OWN_STEP | Trait.RAISED

@@ -1,4 +1,7 @@
-"""The entry of the explainer, with the finders in their order."""
+"""The entry of the explainer, with the finders in their order.
+
+Two finders are defined here. They find an adapter that raises, or passes no messages on, as is usual at its first run.
+"""
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace

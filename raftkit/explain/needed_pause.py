@@ -157,7 +157,7 @@ def _is_bystander(pause: Held, step: CodeMoment) -> bool:
 
 
 def _sort_of(failure: Failure) -> str:
-    """One violation can break several rules of safety, and chance decides which check sees it first."""
+    """One faulty step can break several rules of safety, and chance decides which check sees it first."""
     return "safety" if has_trait(failure.kind, Trait.SAFETY) else failure.kind
 
 

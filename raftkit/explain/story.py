@@ -1,4 +1,4 @@
-"""The cause that the trace alone proves, and the events that led to the failure."""
+"""What a failure is about, the cause that the trace alone proves, and the events that led to the failure."""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -27,7 +27,7 @@ def cause_in_trace(run: FailedRun) -> Cause | None:
     """Return what the events prove, with their story. It has no name if they prove no cause."""
     failure, history = run.failure, run.history
     if failure.explanation or not history.events:
-        return None  # it was explained before it was rerun instrumented, or has no trace
+        return None  # it was explained before its instrumented rerun, or has no trace
     context = context_of(failure, history)
     if follows_service(failure):
         cause, moments = follow(context)

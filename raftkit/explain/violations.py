@@ -1,4 +1,4 @@
-"""Words a violation that a check of fields has found as a failure, so that all reports can show it."""
+"""Turns the violation of a state invariant into a failure, so that all reports can show it."""
 
 from dataclasses import replace
 

@@ -1,4 +1,7 @@
-"""What a rule states about itself: which variables it needs, where it does not hold, and how much it proves."""
+"""What a rule states about itself: which variables it needs, where it does not hold, and how much it proves.
+
+A violation also rests on conventions of messages, which the run must confirm.
+"""
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
@@ -88,7 +91,7 @@ def rule(
     return lambda search: Invariant(search, needs, not_with, certainty, holds_while_members_change)
 
 
-# On which conventions of messages each kind of violation rests; see ``raftkit/trace/conventions.py``.
+# The conventions of messages on which each kind of violation rests; see ``raftkit/trace/conventions.py``.
 
 _VOTE = (Convention.GRANT_IS_A_VOTE, Convention.SENDER_IS_CANDIDATE)
 _ACCEPTANCE = (Convention.SUCCESS_ACCEPTS,)

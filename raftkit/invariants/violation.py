@@ -115,7 +115,7 @@ class SaveTrial:
 
 @dataclass(frozen=True, slots=True)
 class Violation:
-    """A violation.
+    """A step of a server that breaks a rule, or that only delays.
 
     Attributes:
         delay_ns: For a step that only delays: for how long.

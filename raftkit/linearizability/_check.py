@@ -82,7 +82,7 @@ def _size(operation: Operation) -> int:
     return 1 + (len(operation.action.value) + len(found)) // LONG_STATE
 
 
-# Finds a read of a value that the writes cannot have made, in any order. That needs no search for an order.
+# A read of a value that the writes cannot have made, in any order, is found without a search for an order.
 #
 # Each state of a key is a *beginning*, followed by appended *pieces*. A beginning is the initial state, or the value of
 # a put or of a compare-and-set. Here every write that may have happened can be used, even several times. So this misses

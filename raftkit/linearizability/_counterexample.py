@@ -1,6 +1,6 @@
 """Makes the evidence of a violation small enough to be seen at a glance, without making up another one.
 
-Operations that do not matter are set free (see ``_counterexample``): if the rest cannot be explained even so, the rest
+Operations that do not matter are set free (see ``FreedHistory``): if the rest cannot be explained even so, the rest
 alone is the evidence.
 """
 
@@ -137,7 +137,7 @@ class _Minimiser:
         return isinstance(outcome, Refuted)
 
 
-# Refutes a history by a few of its operations: the search through all of them may take long, or give up.
+# A history is refuted by a few of its operations: the search through all of them may take long, or give up.
 #
 # Simply leaving the others out would make up another history: without the put of 7, a get that saw 7 is
 # wrong, and never was. So an operation that does not matter is *set free* instead: it may take effect at
@@ -244,7 +244,7 @@ class FreedHistory:
         }
 
 
-# Cuts a long value where it is wrong. A lost Append may be anywhere in it, so its end often looks right.
+# A long value is cut where it is wrong. A lost Append may be anywhere in it, so its end often looks right.
 
 _PADDING = re.compile(r"(?<=[;\w])-{50,}…?")
 

@@ -1,4 +1,4 @@
-"""The words of a history, and the sequential behaviour of one key against which it is checked."""
+"""The operations of a history, how a trace tells them, and the model of one key against which they are checked."""
 
 from dataclasses import dataclass
 from enum import StrEnum

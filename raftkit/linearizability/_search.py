@@ -28,7 +28,7 @@ FARTHEST_LOOK = 50
 LONG_STATE = 200
 """A step counts once more for each so many items or characters of the state: they are copied, compared and hashed."""
 
-# Recognises dead ends of the search early.
+# Dead ends of the search can be recognised early.
 #
 # A state grows at its end, or is replaced. So an operation that must still find a certain state can find
 # it only if the current state is a prefix of it, or if an operation can replace the state by such a

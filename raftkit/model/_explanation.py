@@ -139,10 +139,10 @@ class Explanation:
         broken_by: Which server broke it at which moment, as far as the trace shows that.
         moments: How it came about: of all that could have had an influence, what decided.
         evidence: Lines of the trace by which the failure shows; what could have influenced these could have led to it.
-        cause_line: The line of the trace at which the violation was taken; 0 where that is not known.
+        cause_line: The line of the trace at which the violation happened; 0 where that is not known.
         cause_ns: The time of a violation that is no event of the trace. Then ``cause_line`` is the event before it.
         key_lines: Lines of the few events that tell it in short, that of the cause always among them.
-        copy_reply: The violation, where only a clone of a server took it. Then ``cause_line`` is the event from which
+        copy_reply: The violation, where only a clone of a server showed it. Then ``cause_line`` is the event from which
             the clone was made.
         bare_cause: The server and the moment, where ``broken_by`` says no more than these.
         cause: A short name for the kind of cause, such as ``voted_twice``. Failures are grouped by it. It is empty if
@@ -229,9 +229,7 @@ class CodeBasis(StrEnum):
     UNWRITTEN = "unwritten"  # the function has not had the effect that is due, on any server
     CRASH = "crash"  # the code stopped there; the bug may be elsewhere
     WAIT = "wait"  # the thread that should act waits there; the bug may be elsewhere
-    PATH = (
-        "path"  # no line is proved: the violation was taken there, or that is where its thread went instead
-    )
+    PATH = "path"  # no line is proved: the violation happened there, or that is where its thread went instead
 
 
 class BugPattern(StrEnum):
@@ -265,7 +263,7 @@ MOST_FULL_LINES = 150
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Code:
-    """The line of the implementation that took the violation. All its texts are untrusted.
+    """The line of the implementation at which the violation happened. All its texts are untrusted.
 
     Attributes:
         file: The path from the implementation's folder.

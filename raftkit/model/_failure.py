@@ -62,7 +62,7 @@ class Failure:
         code: The line of the violation, if an instrumented run has found it.
         is_watch_deferred: Whether an instrumented run would have taken too long; ``raftkit why`` makes it.
         watch_note: Why the instrumented run has shown less than usual, as a sentence; mostly empty.
-        fields: The last changes of the fields that bear on it, if it has been rerun instrumented.
+        fields: The last changes of the fields that bear on it, if it has had an instrumented rerun.
         blame: Raft or the service, if the implementation is a key/value service.
         pause: The injected pause that it needs, if repeats have shown one.
         crash: The same for a crash after a save, as a sentence.

@@ -1,4 +1,4 @@
-"""How one run of a test has ended."""
+"""How one run of a test has ended, and which checks it has skipped."""
 
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
@@ -106,7 +106,7 @@ class Result:
         failure: The evidence, for every verdict but passed.
         warnings: Sentences for the reader that do not change the verdict.
         not_judged: What a pass says nothing about, since oracles could not see it.
-        warnings: What oracles noticed that does not fail the test, once for each kind.
+        remarks: The warnings about behaviour: what oracles noticed that does not fail the test, once for each kind.
         clock: By which it ran. By the real one ``lab_ns`` is real time, and its seed does not repeat it.
         drawn: The dimensions that the seed has drawn, if the test has any.
         slow_ns: The part of ``lab_ns`` that had injected pauses, and so counts for no limit.

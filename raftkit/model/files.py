@@ -1,4 +1,4 @@
-"""A server's own folder, as data: its contents, and the changes that a world reports.
+"""A server's own folder, as data: its contents, its changes in a run, what a crash leaves of them, and repairs.
 
 A file or a folder is a *node*, as an inode is in Unix. Folders have odd numbers, files even ones, and 0 is no node.
 """

@@ -1,4 +1,4 @@
-"""Injected pauses: points in the user's code at which a run holds threads for long, as a busy machine could."""
+"""Injected pauses: a run holds threads for long at pause sites in the user's code, as a busy machine could."""
 
 from dataclasses import dataclass
 from enum import StrEnum
@@ -15,7 +15,7 @@ LONGEST_PAUSE_NS = 2 * SECOND
 
 
 class PlaceKind(StrEnum):
-    """What a thread does at a place."""
+    """What a thread does at a pause site."""
 
     LOCK = "lock"
     UNLOCK = "unlock"
@@ -37,7 +37,7 @@ class PlaceKind(StrEnum):
 class LastPause(NamedTuple):
     """Lets a run be its seed's up to one pause, which gets ``percent`` of its length.
 
-    After it, only other places are slow, and only up to ``others_until_ns``. The pause
+    After it, only other sites get pauses, and only up to ``others_until_ns``. The pause
     may begin up to a microsecond before ``at_ns``, because ``--clock-factor`` rounds times.
     """
 

@@ -1,4 +1,7 @@
-"""A whole run, read once: each call with the runs of its handler, each server's own events, and the terms it shows."""
+"""A whole run, read once: each call with the runs of its handler, each server's own events, and the terms it shows.
+
+``RunHistory`` adds the questions that several of the explainer's finders ask of it.
+"""
 
 from bisect import bisect_left, bisect_right
 from collections import defaultdict

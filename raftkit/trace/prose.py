@@ -88,11 +88,10 @@ def _line_without_prose(line: re.Match[bytes]) -> bytes:
     return msgspec.json.encode(without_prose(event))
 
 
-# Compares two runs of one seed without the text of their prints.
+# Two runs of one seed are compared without the text of their prints.
 #
-# A Raft that prints a pointer, as in ``fmt.Printf("%v", rf.peers)``, prints another address in each process. It does
-# the same all the same. When and on which server it prints still counts, because a recording refers to lines of the
-# trace.
+# A Raft that prints a pointer, as in ``fmt.Printf("%v", rf.peers)``, prints another address in each process. Yet it
+# behaves the same. When and on which server it prints still counts, because a recording refers to lines of the trace.
 
 _PRINT = re.compile(rb'^(\{"event":"logged","at_ns":\d+,"server":-?\d+),.*', re.MULTILINE)
 

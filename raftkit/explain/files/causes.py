@@ -1,4 +1,4 @@
-"""Says what happened to the change of a file that has made a run fail, and what would have kept it."""
+"""Says by what kind of mistake a crash has harmed the change of a file, and what would have kept that change."""
 
 from dataclasses import replace
 from enum import StrEnum

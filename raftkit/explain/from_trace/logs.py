@@ -1,7 +1,7 @@
 """Raft §5.3 and §5.4.1: each step of a server agrees with the log that its earlier messages have shown.
 
-``trace.servers.KnownLog`` knows what these messages prove about a log, and ``contradictions.py`` holds one step
-against it. This file picks the steps to look at, and says how the server may have lost an entry that it once had.
+``KnownLog`` knows what these messages prove about a log, and ``find_contradiction`` holds one step against it. This
+file picks the steps to look at, and says how the server may have lost an entry that it once had.
 """
 
 from collections.abc import Iterator

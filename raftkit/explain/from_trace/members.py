@@ -1,4 +1,4 @@
-"""Dissertation §4: violations that break safety while members change.
+"""Dissertation §4: violations of safety while members change.
 
 ``member_progress.py`` has those that stop a group.
 """

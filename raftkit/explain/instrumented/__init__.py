@@ -1,6 +1,6 @@
 """An instrumented run: a failed run again, with a record of the servers' own statements and fields.
 
-It finds the first step that the paper forbids, and the line that took it. It never changes a verdict.
+It finds the first violation, a step that the paper forbids, and the line that took it. It never changes a verdict.
 
 1. The recorder is rewritten Python, or a rewritten copy of the Go package. If the trace differs from the first, the
    record is dropped.

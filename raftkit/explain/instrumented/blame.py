@@ -1,4 +1,7 @@
-"""Asks all rules about a failed run, and sorts their violations into the cause and the others."""
+"""Asks all rules about a failed run, and sorts their violations into the cause and the others.
+
+It also decides whether a blocked event loop, or an exception that was caught, lies behind the failure.
+"""
 
 from collections import Counter
 from collections.abc import Iterator
@@ -202,7 +205,7 @@ def _in_order(steps: list[Violation]) -> list[Violation]:
     return sorted(steps, key=lambda each: each.at.position)
 
 
-# Finds a call that blocks a server's event loop, such as ``time.sleep(1)`` in a coroutine.
+# A call can block a server's event loop, such as ``time.sleep(1)`` in a coroutine.
 #
 # All other tasks of that server then seem to be stuck at their ``await``, and none of them is to blame.
 
@@ -296,7 +299,7 @@ def _blocking_call(history: History, server: int, begin_ns: int, end_ns: int) ->
     return Violation(ViolationKind.EVENT_LOOP_BLOCKED, text, step, blocked_ns, advice=_REMEDIES[call.kind])
 
 
-# Decides whether a failure depends on an exception that the implementation has caught.
+# A failure can depend on an exception that the implementation has caught.
 #
 # Most caught exceptions are harmless: ``try: last = log[-1]`` with ``except IndexError`` is ordinary Python. One is a
 # cause only if it has kept a statement from running that Raft's rules needed.

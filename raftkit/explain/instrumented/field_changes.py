@@ -1,4 +1,4 @@
-"""The changes of the servers' fields, as they are stored with a failure.
+"""The changes and states of the servers' fields, as they are stored with a failure, and the paths that name fields.
 
 A recording has changes, not writes: a statement that assigns the old value again leaves nothing here. All texts come
 from the implementation, and whoever shows them must escape them.

@@ -1,4 +1,4 @@
-"""Collects the changes of every field from a recording, with the values as the implementation has them."""
+"""Collects from a recording the changes of every field, in the implementation's values, and the states for reports."""
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field

@@ -1,4 +1,8 @@
-"""Names a function that has not been written: a stub on the way to a violation, or one that lacks a requirement."""
+"""Names a function that has not been written: a stub on the way to a violation, or one that misses a requirement.
+
+A stub is empty, returns a constant, or has a To do of a skeleton. A function is not named for a requirement if the
+source has a statement that would meet it.
+"""
 
 import re
 from bisect import bisect_left

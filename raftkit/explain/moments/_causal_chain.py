@@ -5,7 +5,8 @@ one term (who was a candidate with which log, who voted and who led), and the cr
 in either.
 
 An event on another server counts only if messages connect it to the failure, and one before a crash only if it
-affected the saved state.
+affected the saved state. The *key* events tell the failure in short: the violation, the messages that it came from, and
+where it showed.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -198,7 +199,7 @@ class _Chain:
 
 
 def _duplicate_note(handling: Handling) -> str:
-    """Return the remark that a reply is to a duplicate or to a late request; empty if it is not."""
+    """Return the note that a reply is to a duplicate or to a late request; empty if it is not."""
     return f"; {duplicate_text(handling)}" if handling.is_duplicate else ""
 
 

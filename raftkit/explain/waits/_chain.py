@@ -162,7 +162,7 @@ class WaitGraph:
         return next((each.kind.waiting.format(each.name) for each in self.awaited_by(thread)), "is")
 
 
-# Makes chains where only stacks are known, as for a service. The source tells which locks a thread must hold.
+# Where only stacks are known, as for a service, the source tells which locks a thread must hold.
 
 
 def with_chains(

@@ -1,4 +1,7 @@
-"""The lines of an implementation, each with its function and its operations. All its texts are untrusted."""
+"""The lines of an implementation, each with its function, what it can wait for, and whom it can wake.
+
+All its texts are untrusted.
+"""
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
@@ -13,7 +16,7 @@ from raftkit.invariants.recording.program import LONGEST_LINE, Outline, effectiv
 MOST_CALLS = 100
 """Of one function. A helper that sends on a channel has a dozen."""
 
-# Finds the field for which a local variable stands, so that both ends of a channel get the same name.
+# A local variable is named by the field for which it stands, so that both ends of a channel get the same name.
 #
 # ``ch`` is ``waiters[]`` after ``ch := kv.waiters[index]``, after ``kv.waiters[index] = ch``, and after
 # ``ch := kv.waiter(index)`` if that function returns an element of this table.

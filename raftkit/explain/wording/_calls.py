@@ -1,4 +1,7 @@
-"""A call in whole words: what was asked, what was answered, and what became of it."""
+"""A call in words: what was asked, what was answered, and what became of it.
+
+The brief form is for a narrow column or an arrow: ``AppendEntries T4 prev=7/3 +2 entries``.
+"""
 
 from raftkit.explain.value_text import format_value
 from raftkit.explain.wording._sentence import Sentence, safe
@@ -65,7 +68,7 @@ def _entries(call: Call) -> str:
 
 
 def duplicate_text(handling: Handling) -> str:
-    """Say of a copy when its original arrived, or else when that was sent."""
+    """Say of a duplicate when its original arrived, or else when that was sent."""
     call, original = handling.call, handling.call.original
     if not call.is_duplicated and original is None:
         return f"a late request that was sent at t={seconds(call.sent_ns)}"

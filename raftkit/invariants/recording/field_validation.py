@@ -242,7 +242,7 @@ def _number_at(history: History, path: str, mark: TraceMark) -> int:
     return value if type(value) is int else 0
 
 
-# Holds the writes of ``matchIndex`` against the replies that have caused them.
+# The writes of ``matchIndex`` are held against the replies that have caused them.
 #
 # The usual reading is that slot 1 belongs to S1, and holds an index. But servers may have other names, and a slot may
 # hold a length. Mostly the thread of a write has got its reply. If a worker takes replies from a queue, only the value

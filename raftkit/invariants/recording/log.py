@@ -1,4 +1,4 @@
-"""The variables of Figure 2 at one moment, and a server's log in Raft's own numbering."""
+"""The variables of Figure 2 at one moment, and a server's log: the terms of its entries, in Raft's own numbering."""
 
 import re
 from bisect import bisect_left

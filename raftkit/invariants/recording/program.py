@@ -1,4 +1,4 @@
-"""What the source says about its statements, whether they ran or not."""
+"""What the source says about its statements, functions and variables, whether they ran or not."""
 
 import re
 from bisect import bisect_right

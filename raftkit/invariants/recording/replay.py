@@ -393,7 +393,7 @@ def _sites_between(sites: Sequence[Site], write: tuple[int, ...], save: tuple[in
         pending = [site for site in sites if site.function in callees]
 
 
-# Numbers the slots of ``nextIndex`` and ``matchIndex`` as raftkit numbers its servers, from 0.
+# The slots of ``nextIndex`` and ``matchIndex`` are numbered as raftkit numbers its servers, from 0.
 #
 # This is only the likeliest reading. ``field_validation.py`` decides whether the run confirms it.
 

@@ -1,4 +1,4 @@
-"""A snapshot replaces the log up to its last index (Raft §7, Figure 13)."""
+"""A snapshot replaces the log up to its last index, and is saved with the rest of that log (Raft §7, Figure 13)."""
 
 from collections.abc import Iterator
 from dataclasses import replace

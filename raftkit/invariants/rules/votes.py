@@ -1,4 +1,7 @@
-"""A server grants its vote only if it is free in that term and the candidate's log is as new as its own."""
+"""A server grants its vote only if it is free in that term and the candidate's log is as new as its own.
+
+``votedFor`` keeps that vote for the rest of the term (Figure 2, persistent state).
+"""
 
 from collections.abc import Iterator
 from dataclasses import replace

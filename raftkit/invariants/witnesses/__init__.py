@@ -5,12 +5,14 @@ of a save, who leads, and what keeps a server from voting again are easy to misr
 like a deletion if the log's first index is in a field with an unknown name. So on these subjects a rule only raises a
 suspicion, and a witness must confirm it:
 
-- ``by_messages``: the trace shows the mistake by itself.
-- ``by_copy``: a clone of the server, started from its disk, has lost a term, a vote or an entry that it had promised.
-- ``vote_guards``: the source shows no other guard for a vote that was cleared only in memory. A clone must agree.
-- ``by_harm``: the term has a second leader, or a check has failed at that very entry or term.
+- Messages: the trace shows the mistake by itself.
+- A clone: started from the server's disk, it has lost a term, a vote or an entry that it had promised.
+- Vote guards: the source shows no other guard for a vote that was cleared only in memory. A clone must agree.
+- Harm: the term has a second leader, or a check has failed at that very entry or term.
 
-Every addition must keep these invariants:
+``by_clone.py`` asks the clones, and ``by_messages.py`` has the other three.
+
+Every addition must meet these conditions:
 
 1. The evidence does not come from the server's fields, or one misreading would confirm itself. The suspicion says where
    to look: at which server, time, term or entries. The answer comes from the trace, a clone, or a failed check.

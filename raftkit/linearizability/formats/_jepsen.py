@@ -36,8 +36,8 @@ _LATEST_NS = 1 << 63
 
 # The events of a Jepsen history, from its two forms: maps in EDN, and the lines of its log or of ``history.txt``.
 #
-# {:process 0, :type :invoke, :f :write, :value 3}
-# INFO  jepsen.util - 0   :invoke   :write   3
+#     {:process 0, :type :invoke, :f :write, :value 3}
+#     INFO  jepsen.util - 0   :invoke   :write   3
 
 NO_KEY: Any = object()
 """The key of an event without ``:key``; ``nil`` is a key like any other."""

@@ -1,4 +1,7 @@
-"""What every format is reduced to: the client, its request in the format's words, the time and the outcome."""
+"""What every format is reduced to: the client, its request in the format's words, the time and the outcome.
+
+A *mark* is a field that says how an operation ended, such as ``"ok": false`` or ``"error": "timeout"``.
+"""
 
 import json
 import re
@@ -52,7 +55,7 @@ class FileOperation:
         answer: What it returned, as the file says it.
         fields: Its other fields, which may say that it failed.
         doubts: The names of the fields that leave its outcome open.
-        readings: What it may then stand for; see ``_history_file.py``.
+        readings: What it may then stand for; see ``_history_file.apply_marks``.
     """
 
     client: int | str

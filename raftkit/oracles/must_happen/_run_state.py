@@ -1,4 +1,4 @@
-"""What facts want to know of the run so far."""
+"""What facts want to know of the run so far, and whether its faults took effect: one that never did tests nothing."""
 
 from collections.abc import Collection
 
@@ -161,11 +161,11 @@ class RunState:
 class FaultEffects(TakesByKind):
     """Watches a run for faults that have no effect.
 
-    A nemesis is a place in a suite: of the faults that it brings, one must bite.
+    A nemesis is a place in a suite: of the faults that it brings, one must take effect.
 
     Args:
         announced: Nemeses that ought to bring faults: by line in the suite, the kind of fault and its text.
-        one_is_enough: Whether one that bites speaks for all, as in weather that chance has put together.
+        one_is_enough: Whether one that takes effect speaks for all, as in weather that chance has put together.
     """
 
     def __init__(self, announced: dict[int, tuple[str, str]], *, one_is_enough: bool = False) -> None:

@@ -34,11 +34,11 @@ class Call(msgspec.Struct, eq=False, weakref=True):
         ballot: The term and the candidate of a RequestVote, if its sender is surely a candidate. A PreVote has none.
         may_bring_data: Whether a request that cannot be read has room for entries or a snapshot.
         is_probe: Whether a server sends it to itself, in a term in which it neither stands nor leads.
-        is_duplicated: Whether the network has made a copy of the request.
-        duplicates_under_way: How many copies of the request may still arrive, or are being handled.
-        delivered_at: ``CallReader.now`` when the request or a copy of it first arrived; -1 until then.
+        is_duplicated: Whether the network has duplicated the request.
+        duplicates_under_way: How many duplicates of the request may still arrive, or are being handled.
+        delivered_at: ``CallReader.now`` when the request or a duplicate first arrived; -1 until then.
         delivered_ns: The same moment in virtual time.
-        reply: The reply that was sent. The replies to copies are not sent: only their ``Handling`` has them.
+        reply: The reply that was sent. The replies to duplicates are not sent: only their ``Handling`` has them.
         reply_term: The term in that reply.
         is_accepted: Whether that reply grants the vote, or accepts the entries.
         loss: The event at which the network lost the request or the reply.
@@ -211,7 +211,7 @@ class Call(msgspec.Struct, eq=False, weakref=True):
 
     @property
     def original(self) -> "Handling | None":
-        """The handling of the request itself, and not of a copy. Only a ``TraceHistory`` keeps it."""
+        """The handling of the request itself, and not of a duplicate. Only a ``TraceHistory`` keeps it."""
         return next((handling for handling in self.handlings if not handling.is_duplicate), None)
 
     # -- what a reply to it means --------------------------------------------------
@@ -248,7 +248,7 @@ class Call(msgspec.Struct, eq=False, weakref=True):
 
 
 class Handling(msgspec.Struct, eq=False, weakref=True):
-    """One run of a handler: for the request itself, or for a copy of it.
+    """One run of a handler: for the request itself, or for a duplicate.
 
     Attributes:
         delivery: The arrival of the request; its sending, if the trace shows a reply but no arrival.
@@ -385,7 +385,9 @@ def _hides_something(call: Call) -> bool:
 
 
 class MessageOutline(NamedTuple):
-    """A message without its details. It needs no earlier event, so it can be read from the middle of a run.
+    """What tells a request or a reply from others of its method, for those who only ask how usual a message is.
+
+    It needs no earlier event, so it can be read from the middle of a run.
 
     Attributes:
         shape: For each flag whether it is set, and for each list whether it has items, whatever they mean.

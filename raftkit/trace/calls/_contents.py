@@ -1,4 +1,4 @@
-"""Decides whether a message that raftkit cannot read has room for log entries or a snapshot.
+"""Decides whether a message that raftkit cannot read has room for entries or a snapshot, or is a heartbeat.
 
 Bytes, arbitrary strings and lists of records can hold anything. Numbers, flags and labels such as "follower" or
 "node-2" cannot, except that one of them may itself be a command. The caller checks that with ``plain_values``.
@@ -75,7 +75,7 @@ def plain_values(value: Any) -> Iterator[int | float | str]:
             yield from plain_values(item)
 
 
-# Decides which requests the views of a trace call heartbeats. No verdict depends on this.
+# Which requests the views of a trace call heartbeats. No verdict depends on this.
 #
 # ``Call.is_heartbeat`` needs the fields of Figure 2, but in part A a request may have only a term and a leader. Such a
 # request counts here only if each of its fields is known to hold something other than an entry.

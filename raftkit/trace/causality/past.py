@@ -1,4 +1,4 @@
-"""The past of an event: all that could have influenced it, and nothing else.
+"""Vector clocks, and the past of an event: all that could have influenced it, and nothing else.
 
 What an event follows from directly:
 
@@ -159,9 +159,6 @@ def past(events: Sequence[Event], ends: Iterable[int]) -> bytearray:
 #
 # Each event of a host is counted on the host's own clock. The receiver of a message knows all that its
 # sender knew when it sent it: a request's arrival merges the caller's clock, an answer's the server's.
-
-# -- The host of an event
-
 
 TESTER = "tester"
 

@@ -1,8 +1,8 @@
 """What each server is and how far it has come, event by event: as the views show it, and as far as it is proved.
 
-A server that asks for real votes is a candidate, one that sends entries or accepts commands is a leader, and the term
-in a reply is the replier's own. That last rule goes further than ``term_shown``: a refusal that only echoes its
-request's term is believed here. So nobody may be convicted on these states.
+For ``Servers``, a server that asks for real votes is a candidate, one that sends entries or accepts commands is a
+leader, and the term in a reply is the replier's own. That last rule goes further than ``term_shown``: it believes a
+refusal that only echoes its request's term. So nobody may be convicted on the states of ``Servers``.
 """
 
 from collections import defaultdict

@@ -1,4 +1,7 @@
-"""What a failure depends on, and what a violation does: the values that would excuse it if they were wrong."""
+"""What a failure or a violation depends on: the values that would excuse it if they were wrong.
+
+Such a value is a link of a chain: a part of Raft's state that one step spoils, and that another one reads.
+"""
 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator

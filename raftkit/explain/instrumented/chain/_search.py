@@ -1,4 +1,7 @@
-"""Finds the violation nearest to a failure, and goes back from there."""
+"""Finds the violation nearest to a failure, and goes back from there.
+
+After a wait in vain, it begins with what the test was still waiting for, and the steps that have held that up.
+"""
 
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence

@@ -1,4 +1,7 @@
-"""A follower stays behind: the next index, entries that are kept from it, a refused snapshot, or a slow pace."""
+"""A follower stays behind: by its next index, entries that are kept from it, a refused snapshot, or a slow pace.
+
+The next index must go back after a refusal, and forward after a success (Figure 2, the rules for leaders).
+"""
 
 from collections import defaultdict
 from collections.abc import Iterator

@@ -7,7 +7,7 @@
 
 A fact blames nothing. It helps where the bug is an omission, or lies in another thread than the marked line.
 
-``_choice.py`` orders the facts, and ``_choice.py`` has the variables of each rule and cause. The row is laid out in
+``_choice.py`` chooses and orders the fields, and ``_last_change.py`` words the fact about each. The row is laid out in
 ``raftkit/report/failure/rows.py``.
 """
 

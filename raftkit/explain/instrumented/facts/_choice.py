@@ -1,4 +1,4 @@
-"""Puts the facts in order, the most telling first."""
+"""Chooses the fields that a failed check is about or that an excerpt reads, and puts the most telling facts first."""
 
 from collections.abc import Iterable, Iterator
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""Finds the last change of a field, and puts it into words."""
+"""Finds the last change of a field, or that a request's field was never set, and puts that into words."""
 
 from bisect import bisect_right
 from collections import defaultdict
@@ -202,7 +202,7 @@ def _change_text(before: FieldWrite | None, write: FieldWrite) -> str:
     return f"{before.text} → {write.text}"
 
 
-# Finds the write that last moved a server's election timer.
+# The write that last moved a server's election timer.
 #
 # The timer is a deadline, the time of the last heartbeat, a ``time.Timer``, a flag, or a counter of ticks.
 
@@ -255,7 +255,7 @@ def _last_restart(writes: list[FieldWrite]) -> FieldWrite:
     return next((write for step, write in reversed(steps) if step != tick), writes[-1])
 
 
-# Finds a field of a request that its sender has not set, such as the ``Term`` of a heartbeat.
+# A field of a request that its sender has not set, such as the ``Term`` of a heartbeat.
 #
 # Replies are left out: a handler rightly leaves most of their fields at zero.
 

@@ -35,7 +35,7 @@ _Key = tuple[str, int]
 MOST_VALUES = 4
 _GO = {"True": "true", "False": "false", "None": "nil"}
 
-# Tells which statements ran in one call of a function. Of a loop that never ends, only one round counts.
+# Which statements ran in one call of a function. Of a loop that never ends, only one round counts.
 
 
 class FunctionRun:
@@ -143,7 +143,7 @@ def _helpers(statements: list[Statement], depth: int) -> dict[int, list[Statemen
     return found
 
 
-# Tells the statements of the marked line's pass through the code from those that ran at another time.
+# The statements of the marked line's pass through the code are told apart from those that ran at another time.
 #
 # A listing also has lines of earlier calls and rounds, such as the one that last wrote a field. Without a label,
 # ``commit_index = 7`` from there would seem to follow the marked ``8 → 9``.

@@ -1,4 +1,4 @@
-"""The lines of a function as a reader sees them: which statement each belongs to, and which do nothing."""
+"""A function's lines as a reader sees them: the statement of each, which do nothing, and where one is missing."""
 
 import re
 from difflib import SequenceMatcher
@@ -91,7 +91,7 @@ def is_idle(program: Program, site: Site) -> bool:
     return call.form is Form.TEXT or (prints and bool(is_logger) and not ends_thread)
 
 
-# Finds signs in the source that a statement is missing: an empty branch, a typo, or a value that nothing uses.
+# Signs in the source that a statement is missing: an empty branch, a typo, or a value that nothing uses.
 #
 # Sound code has such loose ends, too. So they only choose among the lines of a failure, and no report speaks of them.
 

@@ -33,10 +33,10 @@ ROUND_NS = LATE_INDEX_NS // 10
 """Statements within this time belong to one round of a loop."""
 _APPENDS = r"append|extend|^\+$"
 
-# Finds the condition that has kept a missing step from being taken.
+# The condition that has kept a missing step from being taken.
 #
-# A *target* is a statement that would take the step. ``distances`` has the targets and the statements that call
-# towards them, each with the number of calls between it and a target.
+# ``distances`` has the targets and the statements that call towards them, each with the number of calls between it and
+# a target.
 
 
 class BlockingCondition(NamedTuple):

@@ -288,7 +288,7 @@ class Leads:
         return [place_of_write(place.life, write) for _, write in found]
 
 
-# Finds the step that has moved the start of a log, and has left one of the fields for that start behind.
+# A step can move the start of a log, and leave one of the fields for that start behind.
 #
 # A Raft keeps that start in up to three fields, such as ``lastIncludedIndex``, ``lastIncludedTerm`` and ``log.offset``.
 # If ``Snapshot`` forgets one of them, the failure shows much later, at a line that is right.

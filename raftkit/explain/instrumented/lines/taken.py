@@ -167,7 +167,7 @@ def _inside_loop(flow: Flow, tests: list[ValueUse], loop: ValueUse) -> list[Valu
 def _deciding_test(
     flow: Flow, tests: list[ValueUse], inputs: Collection[str], count: int | None
 ) -> list[ValueUse]:
-    """Return the way to the test that has let a violation run; nothing if no single test can be blamed."""
+    """Return the way to the test that has let a faulty step run; nothing if no single test can be blamed."""
     if way := reasons.by_inputs(flow, tests, inputs):
         return way
     if tests and count is not None and _tests_right_tally(flow, tests[0], count):

@@ -1,7 +1,7 @@
 """What the fields of a service above Raft did in an instrumented run. These are facts; no rule judges them.
 
-``_stored`` reads the recording, ``_facts`` chooses the row ``fields``, and ``_stored`` makes what ``why --field``
-lists. ``_facts`` has the facts of a lost or doubled write, and ``_facts`` those of too large snapshots.
+``_stored.py`` reads the recording, and makes what ``why --field`` lists. ``_facts.py`` chooses the row ``fields``, also
+for a lost or doubled write, and for snapshots that are too large.
 """
 
 from contextlib import suppress

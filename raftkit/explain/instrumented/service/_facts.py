@@ -1,6 +1,7 @@
 """Chooses the fields on which the answer to a failed call depended, each with its last change before it was read.
 
-If a write was lost or took effect twice, they are the changes that did so, and what was read for that.
+If a write was lost or took effect twice, they are the changes that did so, and what was read for that. If the
+snapshots of a sharded service are too large, they are the tables of which two groups hold the same keys.
 """
 
 from collections import Counter, defaultdict
@@ -28,7 +29,7 @@ MOST_CANDIDATES = 50
 SHOWN_TAIL = 12
 """Characters of a string. The row must have room for the line."""
 
-# Follows one write of a clerk through the values of its key, to the line that has lost it or has added it again.
+# One write of a clerk is followed through the values of its key, to the line that has lost it or has added it again.
 #
 # A recording has only the end and the length of a long value. So the copies of the write in each value are counted from
 # how that value came about: by a Put, by an Append, or as a copy of an earlier one, as in a snapshot or a moved shard.

@@ -1,7 +1,7 @@
-"""The histories of a service's fields, with the command of each change and the commands that changed nothing.
+"""Sorts a service's reads and writes by the command or request that they were for, and makes each field's history.
 
-A command that changed nothing is listed if it read the field, or if it names the field's key or shard. Later ones
-that read and change the same fields are only counted.
+A history has the command of each change. A command that changed nothing is listed if it read the field, or if it names
+the field's key or shard. Later ones that read and change the same fields are only counted.
 
 At most 20,000 such mentions are stored. Past the limits, the largest tables lose their oldest keys.
 """

@@ -1,4 +1,7 @@
-"""Tells a stale read: the read, the gap and the step as lines with their times, and the changes as facts."""
+"""Tells a stale read: the read, the gap and the step as lines with their times, and the changes as facts.
+
+The gap lasts from where the thread has let others run to where it took its lock again.
+"""
 
 from dataclasses import dataclass, replace
 from pathlib import PurePosixPath
