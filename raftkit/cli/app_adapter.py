@@ -113,7 +113,7 @@ def _problems(outcome: TrialOutcome, env_values: EnvValues) -> Iterator[str]:
     if outcome.mistake is not None:
         yield str(_for_screen(outcome.mistake, env_values))
     elif outcome.is_too_slow:
-        # A warning in parentheses names an option of `raftkit test`.
+        # A note in parentheses names an option of `raftkit test`.
         yield f"the app is too slow to finish a trial: {failure.partition(' (')[0]}"
         if outcome.run and outcome.run.has_polled:
             yield "  add `time.sleep(0.01)` to each loop that never waits"

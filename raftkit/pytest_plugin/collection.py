@@ -1,4 +1,7 @@
-"""Makes an item for each run: from the plan of ``raftkit test``, or from the suite files that plain pytest finds."""
+"""Makes an item for each run: from the plan of ``raftkit test``, or from the suite files that plain pytest finds.
+
+An item turns its run's verdict into pytest's outcome. The order in which runs start is chosen here, too.
+"""
 
 import os
 from collections.abc import Iterator, Sequence
@@ -33,7 +36,7 @@ from raftkit.support.paths import relative_path, suites_dir
 from raftkit.support.text import sanitize_lines
 from raftkit.support.workflow_commands import escape_commands
 
-# The pytest item of one run. It turns the run's verdict into pytest's outcome.
+# --- the item of one run ---
 
 
 class ItemFailed(Exception):

@@ -1,4 +1,4 @@
-"""Turns the values of plain pytest's options into the settings of a session."""
+"""Turns plain pytest's options into the settings of a session, and chooses its seeds and its folder."""
 
 from collections.abc import Callable
 from dataclasses import dataclass

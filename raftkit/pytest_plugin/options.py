@@ -1,7 +1,8 @@
-"""Declares the options of plain pytest. ``option_values.py`` parses them. ``raftkit test`` uses none of them.
+"""Declares the options of plain pytest, and finds out whether its arguments name suites.
 
-Names such as ``--seed`` are common in other projects. So the options exist only if pytest is given suites, and only if
-no other plugin has declared them. ``--trace`` belongs to pytest's debugger, which is why ours is ``--trace-dir``.
+``option_values.py`` parses the options. ``raftkit test`` uses none of them. Names such as ``--seed`` are common in
+other projects. So the options exist only if pytest is given suites, and only if no other plugin has declared them.
+``--trace`` belongs to pytest's debugger, which is why ours is ``--trace-dir``.
 """
 
 import os
@@ -138,9 +139,8 @@ def _dest(name: str) -> str:
     return "raftkit_" + name.removeprefix("--").replace("-", "_")
 
 
-# Finds out whether pytest's arguments name suites, before pytest has collected anything.
-#
-# pytest asks this in every project in which raftkit is installed, so it must be quick.
+# Whether the arguments name suites is asked before pytest has collected anything, and in every project in which raftkit
+# is installed. So the answer must be quick.
 
 MOST_FOLDERS = 500
 """How many folders are searched below each argument."""

@@ -47,8 +47,8 @@ class Defect:
     """Results with one reason. If they are all inconclusive, the reason may not be in the implementation.
 
     Attributes:
-        likely: Further results that probably have this reason: vacuous ones, and failures that were not rerun
-            instrumented.
+        likely: Further results that probably have this reason: vacuous ones, and failures without an
+            instrumented rerun.
     """
 
     records: list[ReportedResult]
@@ -170,7 +170,7 @@ def _is_over_budget(failure: Failure) -> bool:
 
 
 def _with_their_likes(records: list[ReportedResult]) -> list[Defect]:
-    """Return the defects. A failure probably shares that of the one that was instrumented in its place."""
+    """Return the defects. A failure probably shares that of the one that had the instrumented rerun in its place."""
     keys = {record.folder: defect_key(record) for record in records if record.folder}
 
     def is_guessed(record: ReportedResult) -> bool:
@@ -332,8 +332,8 @@ def _is_likely_from(results: Defect, reason: Defect) -> bool:
     """Whether results without a line probably follow from a defect that has one.
 
     A test cannot reach its situation while a function of its part is unwritten: no server restarts from a snapshot if
-    ``Snapshot`` is empty. A failure that was too long to be rerun instrumented goes with instrumented ones of the same
-    check.
+    ``Snapshot`` is empty. A failure that was too long for an instrumented rerun goes with those of the same check that
+    had one.
     """
     if all(each.result.verdict is Verdict.VACUOUS for each in results.records):
         # The suite `kv` has tests of the course's parts, and others.

@@ -292,7 +292,7 @@ class CommandEnding:
         }
 
 
-# Finds the parts of which an inference has excused every test. They do not pass, because it may be wrong.
+# A part does not pass if an inference has excused all of its tests, because the inference may be wrong.
 #
 # A follower that overwrites its log with each request looks like one that compacts, and so ends every test of 2B early.
 
@@ -304,7 +304,7 @@ _OTHER_DESIGN = "the tests do not apply to the design of this Raft. Run more tes
 
 
 class ExcusedParts:
-    """Takes the runs of a command in any order."""
+    """Finds the parts of which an inference has excused every test. It takes the runs of a command in any order."""
 
     def __init__(self) -> None:
         self._judged: set[str] = set()

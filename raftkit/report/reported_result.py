@@ -1,4 +1,7 @@
-"""A result with what only the run knows about it: how to repeat it, and where its trace is."""
+"""A result with what only the run knows about it: how to repeat it, and where its trace is.
+
+It also words what a stored run of another simulator version needs, since its seed gives a different run today.
+"""
 
 import re
 import shlex
@@ -28,7 +31,7 @@ class ReportedResult:
             must first repeat the run, as a student must after a grading.
         files: Other files to look at, each as a label and a path.
         group: Equal for failures of one cause, if the command knows that better than the failure's fields do.
-        like: The folder of a failure that looks the same, if that one was rerun instrumented and this one was not.
+        like: The folder of a failure that looks the same, if only that one has had an instrumented rerun.
         implementation: Its absolute spec, by which the files of ``failure.code`` are found; may be empty.
         gotest: The command that runs the course's own tests, if the lab has them and they lack the failed check.
         needs: What its defect needs, if raftkit has searched for that.

@@ -147,7 +147,7 @@ def _with_cause(request: RunRequest, test: Test, ended: EndedRun, on_failure: On
     if on_failure is not None and result.verdict.is_failure:
         on_failure(result)
     if isinstance(request.purpose, ForDebugging):
-        return explained(result, request)  # further runs would disturb the session
+        return explained(result, request)  # more runs would disturb the session
     return explained(result, request, RunVariations(request, test, ended.folders, run_and_explain))
 
 

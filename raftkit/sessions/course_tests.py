@@ -1,4 +1,4 @@
-"""Answers "Will this cost me points?" where that takes no further run; ``commands/triggers/`` makes such runs."""
+"""Answers "Will this cost me points?" where that takes no new run; ``commands/triggers/`` makes such runs."""
 
 import shlex
 from collections.abc import Iterable

@@ -74,7 +74,7 @@ def _shell_path(path: str) -> str:
     return shlex.quote(str(relative) if len(relative.parts) > 1 else path)
 
 
-# Says how to add a package to the environment in which raftkit runs. An implementation can import only from there.
+# A package must go into the environment in which raftkit runs, because an implementation can import only from there.
 
 _DISTRIBUTIONS = {
     "dotenv": "python-dotenv",

@@ -42,7 +42,7 @@ def new_run_folder(seed: int, runs: Path = RUNS) -> Path:
 
 
 def states_file(trace_file: str | Path) -> Path:
-    """Return where the servers' states of a run are kept. The file exists only if the run was rerun instrumented."""
+    """Return where the servers' states of a run are kept. The file exists only after an instrumented rerun."""
     return Path(trace_file).with_suffix(".states")
 
 

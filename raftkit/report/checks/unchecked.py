@@ -1,4 +1,7 @@
-"""Sums up what the oracles could not judge. It is said once for many runs, because a pass says nothing about it."""
+"""Sums up what the oracles could not judge. It is said once for many runs, because a pass says nothing about it.
+
+For an app, it also says what raftkit reads of it, and so what a pass covers.
+"""
 
 import json
 from collections import Counter

@@ -181,7 +181,7 @@ def noticed_elsewhere(failure: Failure) -> str:
 
 
 def deferred_line(record: ReportedResult) -> str:
-    """Say how the line is found, if the failure has not been rerun instrumented to save time."""
+    """Say how the line is found, if the instrumented rerun was left out to save time."""
     if record.is_of_other_simulator:
         return "the faulty line was not stored, and this raftkit cannot repeat the run to find it"
     return with_argument("`raftkit why` reruns the test to find the faulty line", record.argument)

@@ -1,4 +1,7 @@
-"""What ``raftkit why --field`` prints: the changes of one field of a Raft or a service."""
+"""What ``raftkit why --field`` prints: the changes of one field of a Raft or a service.
+
+For a service, it lists each command, and below it what the command did to the field.
+"""
 
 import re
 from collections import Counter

@@ -25,6 +25,8 @@ from raftkit.support.paths import is_library_file
 from raftkit.support.processes.crash_output import last_output_in
 from raftkit.support.text import sanitize_line, shorten
 
+# What a traceback and a print would tell of a crash: the implementation's own callers, and its last words.
+
 MOST_FRAMES = 8
 """Of a deeper stack, the row has both ends. ``raftkit why`` has all of it."""
 
@@ -209,8 +211,6 @@ def has_telling_blame(failure: Failure) -> bool:
 
 
 # The row ``waits``: where threads are stuck, and for whom they wait.
-#
-# ::
 #
 #     waits   S4's handler at kvraft/server.go:58 in Submit [Mutex.Lock] ×12
 #             └ applier holds kv.mu, and waits to send on reply at server.go:96

@@ -339,7 +339,7 @@ def cause_and_code(
     detail: Detail = WHOLE,
     argument: str | None = "",
 ) -> list[str]:
-    """Return these rows, and a service's blame, after ``margin`` spaces. For a Raft, only if it was instrumented."""
+    """Return these rows, and a service's blame, after ``margin`` spaces. A Raft needs an instrumented rerun."""
     if failure is None:
         return []
     note = with_argument(DEFERRED if failure.is_watch_deferred else _note(failure), argument)

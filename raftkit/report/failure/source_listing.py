@@ -1,4 +1,4 @@
-"""The source around the line of the violation, with the values that an instrumented run has seen there."""
+"""The source around the line of the violation, with the values that an instrumented rerun has seen there."""
 
 import os
 import re

@@ -1,6 +1,8 @@
 """The JSON report: one object, written whole again and again while the run goes on.
 
 It is replaced atomically, so that a reader, a kill or a full disk never meets half of one.
+
+If no test could run, the report says why, and which lines the reason names, as a compiler's errors do.
 """
 
 import os

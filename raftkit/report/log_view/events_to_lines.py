@@ -2,6 +2,8 @@
 
 So that a reader sees the answer beside the question, lines wait behind an RPC under way: for at most
 some seconds of virtual time, after which it is shown as unanswered and its fate gets a line of its own.
+
+Each server also has a lifeline: whole while it runs on the network, dotted while cut off, none while it is down.
 """
 
 from collections import deque
@@ -226,7 +228,7 @@ class _Story:
                 self._settle(waiting, event.at_ns, fate, False)
 
     def _note_copy(self, event: Event, handling: Handling) -> None:
-        """A copy of a request has a line of its own, where it arrives."""
+        """A duplicate of a request has a line of its own, where it arrives."""
         if type(event) is RpcDelivered:
             line = replace(
                 _request_line(handling.call), at_ns=event.at_ns, text=duplicate_mark(handling.call)

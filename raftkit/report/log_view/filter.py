@@ -1,4 +1,4 @@
-"""Which lines are wanted: by topic, server, term, time or pattern."""
+"""Which lines are wanted: by topic, server, term, time or pattern. ``raftkit logs --json`` gets them as JSON Lines."""
 
 from __future__ import annotations
 

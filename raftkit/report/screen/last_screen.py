@@ -186,8 +186,6 @@ def _heading(defects: Sequence[Defect], counts_text: str, width: int) -> str:
 
 # One line for a defect or a finding whose report is not shown: what it is, and the command that shows the rest.
 #
-# ::
-#
 #       S0 voted twice (raft.go:212)  TestPersist12C +2  raftkit why k7x2m
 #       TooManyRPCs                   TestCount2B        raftkit why b3n9d
 

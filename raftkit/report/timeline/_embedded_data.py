@@ -1,4 +1,7 @@
-"""What a page carries, compressed and in characters that HTML leaves alone: the trace, and what is read from it."""
+"""What a page carries, compressed and in characters that HTML leaves alone: the trace, and what is read from it.
+
+The changes of the servers' fields are worded as ``raftkit why --field`` words them.
+"""
 
 import base64
 import json
@@ -104,7 +107,7 @@ def packed_past(events: Sequence[Event], shown: Mapping[str, Any]) -> str:
 
 
 def packed_states(trace: Path, events: Sequence[Event]) -> str:
-    """Return the servers' own fields as base64 of gzip of a JSON list; empty if the run was not rerun instrumented."""
+    """Return the servers' own fields as base64 of gzip of a JSON list; empty without an instrumented rerun."""
     states = read_states(trace)
     return _pack(msgspec.json.encode(with_crashes(states, events))) if states else ""
 

@@ -251,9 +251,9 @@ def draw_beside(trace: Path, result: Path) -> None:
             write_report(trace, result, result.with_name(REPORT_FILE))
 
 
-# ES modules as one script, because a page opened from ``file://`` may not import its neighbours.
+# The ES modules become one script, because a page opened from ``file://`` may not import its neighbours.
 #
-# Each module becomes a function of its own that is called once, in the order in which they need one another::
+# Each module becomes a function of its own that is called once, in the order in which they need one another:
 #
 #     import { time } from "./text.js";      const { time } = modules["text.js"];
 #     export function draw() {}              function draw() {} ... return { draw };

@@ -34,9 +34,9 @@ COMMON_SHOWN = 6
 AHEAD = 400
 """Events after it, of each trace: enough to find what now happens later."""
 
-# What an event is, in a sentence: ``S2 grants its vote for term 4 to S1``.
-#
-# An event is described with what came before it: its call, and whether its server is a candidate or a leader already.
+# An event that differs is described in a sentence: ``S2 grants its vote for term 4 to S1``.
+# The sentence depends on what came before the event: its call, and whether its server is a candidate or a leader
+# already.
 
 CALLS_KEPT = 50
 """How many ended calls are remembered, because the events just before a difference are shown, too."""

@@ -297,10 +297,10 @@ class RunnerClient:
     def rerun_instrumented(
         self, request: RunRequest, result: Result, seconds: float = RERUN_SECONDS
     ) -> Result:
-        """Repeat a failed run instrumented, and return its result with what was found. Only its ``failure`` can change.
+        """Make the instrumented rerun of a failed run, and return the new result. Only its ``failure`` can change.
 
         If that takes more than ``seconds`` of processor time, or is cancelled, the failure says that this is
-        deferred. If it fails in any other way, the failure says why it has no line. For a key/value service, further
+        deferred. If it fails in any other way, the failure says why it has no line. For a key/value service, other
         runs first decide whether its Raft is to blame, and so which is recorded. Last come the repeats that look for
         the crash, or the injected pause, which the failure needs.
         """

@@ -1,4 +1,7 @@
-"""Tells the parent that a test moves, and which part of the process's time and memory is raftkit's own."""
+"""Tells the parent that a test moves, and which part of the process's time and memory is raftkit's own.
+
+While a test runs, the address space is bounded too, so that a huge allocation fails in the implementation.
+"""
 
 import builtins
 import gc
@@ -271,7 +274,7 @@ class _Meter:
         self._thread.beat_after(change_and_bound, self._use)
 
 
-# Lets an allocation that is out of all proportion fail where it is made, as a MemoryError.
+# An allocation that is out of all proportion must fail where it is made, as a MemoryError.
 #
 # Growth in small steps is for the parent to see, who measures what is really used; hence the distance between the bound
 # and the memory limit.

@@ -1,13 +1,13 @@
-"""Which failures can be rerun instrumented, and how much processor time raftkit spends on that without being asked.
+"""Which failures can have an instrumented rerun, and how much processor time raftkit spends on that unasked.
 
-Go's data races, runs that were stopped from outside, and failures that are already fully explained cannot be rerun
-instrumented. ``raftkit/sessions/batch/plan/second_runs`` chooses among the others.
+Go's data races, runs that were stopped from outside, and failures that are already fully explained cannot have one.
+``raftkit/sessions/batch/plan/second_runs`` chooses among the others.
 
-A failure is left out if its instrumented run would take more than 10 s. If that leaves defects without any, the
+A failure is left out if its instrumented rerun would take more than 10 s. If that leaves defects without any, the
 quickest gets 30 s; in ``gotest``, a hang or a service gets 60 s. ``raftkit why`` allows 960 s. In ``gotest``, the
 second run has the limits of its test, and reading it may take 120 s, or 240 s in ``why``.
 
-If a test of ``gotest`` times out or fails a count of RPCs during a flood, the run is first rerun instrumented up to the
+If a test of ``gotest`` times out or fails a count of RPCs during a flood, its first instrumented rerun ends at the
 flood. Any other failure needs the whole run.
 """
 
@@ -25,7 +25,7 @@ from raftkit.support.explaining_limits import (
 )
 
 RERUN_SECONDS = 10.0
-"""For one failure. A user waits for its report, so a test of 3 s or more is rerun instrumented only on request."""
+"""For one failure. A user waits for its report, so a test of 3 s or more gets its rerun only on request."""
 LONG_RERUN_SECONDS = 30.0
 """For one long failure of a run. A finished lab often fails only in its longest test."""
 RERUN_FACTOR = 4
@@ -110,7 +110,7 @@ def is_above_raft(failure: Failure) -> bool:
 
 
 def has_open_blame(failure: Failure | None) -> bool:
-    """Whether further runs may still tell if Raft or the service has failed."""
+    """Whether more runs may still tell if Raft or the service has failed."""
     return bool(failure and failure.blame and not failure.blame.is_final)
 
 

@@ -1,4 +1,4 @@
-"""One test in a process of its own: started, looked at now and then, ended with its group."""
+"""One test in a process of its own: started as a child or in the sandbox, watched, and ended with its group."""
 
 import contextlib
 import os

@@ -32,7 +32,7 @@ class RuleChecker:
     built_for: RunMode
 
     def check(self, tapped: GoTestRun, run_program: RunProgram, *, seeks_stall: bool = False) -> RuleCheck:
-        """Give a run to the oracles, and to the invariants if it has recorded those.
+        """Give a run to the oracles, and to the invariants if it has recorded the servers' fields.
 
         Args:
             run_program: Starts a clone of a server from its disk, if a suspicion needs that witness.

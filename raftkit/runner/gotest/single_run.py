@@ -118,7 +118,7 @@ def _moved(stacks: str, old: str, new: str) -> str:
 
 
 def find_histories(scratch: Path) -> dict[Path, str]:
-    """The pages that the tester has written to its temporary folder, each with its name in a run's folder."""
+    """Return the pages on which the tester has drawn a history that is not linearizable, each with its kept name."""
     pages = [page for page in scratch.rglob("*.html") if page.is_file() and not page.is_symlink()]
     pages.sort(key=lambda page: (page.stat().st_mtime_ns, page.name))
     return {

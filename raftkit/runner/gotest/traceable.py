@@ -54,7 +54,7 @@ def early_stops(result: Result) -> list[int]:
 
 
 def stops_after_step(result: Result) -> list[int]:
-    """Return the times at which the second run of a violation may end, the earliest first."""
+    """Return the times at which the second run that explains a violation may end, the earliest first."""
     if result.failure is None or result.failure.kind != INVARIANT_VIOLATION:
         return []
     stops = ((result.failure.any_evidence.rule_broken_ns or 0) + after for after in AFTER_STEP_NS)

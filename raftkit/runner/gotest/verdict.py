@@ -263,7 +263,7 @@ def _died(code: int, output: GoTestOutput) -> Ending:
     return Ending(Verdict.CRASHED, failure, headline=last)
 
 
-# Tells the tester's ``log.Fatal`` from the lab's. The course's tester ends that way if a wrong command is applied.
+# The tester's ``log.Fatal`` must be told from the lab's: the course's tester ends so if a wrong command is applied.
 
 FEWEST_LETTERS = 8
 """Of the words before the first value. Fewer might be in any line."""
@@ -296,7 +296,7 @@ def _printed(template: str, lines: str) -> str:
     return ""
 
 
-# Recognises a panic that the course's tester has caused itself, by calling a method of a nil Raft.
+# The course's tester can cause a panic itself, by calling a method of a nil Raft.
 #
 # When the tester of 2021 crashes a server, it sets ``cfg.rafts[i]`` to nil. If its applier is still busy with a message
 # of that server, it calls ``cfg.rafts[i].Snapshot``, which panics at the student's first use of ``rf``.

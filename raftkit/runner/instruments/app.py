@@ -61,7 +61,7 @@ class AppInstrument(Instrument):
         return replace(result, warnings=tuple(warnings), app_variables=variables)
 
 
-# Decides whether an app has compacted its log or lost its beginning, if its adapter does not say.
+# If its adapter does not say, raftkit must decide whether an app has compacted its log or lost its beginning.
 #
 # Both leave the same list. But only a server that has compacted still counts the entries that it has dropped: with two
 # entries left, it accepts a heartbeat for index 12, or sends one.

@@ -41,7 +41,7 @@ def choose_instruments(request: RunRequest, test: Test, lessons: Lessons, *given
     return Instruments(instruments)
 
 
-# A run that is the same as its seed's up to a line of the trace, and has other random numbers from there on.
+# A continuation is the same as its seed's run up to a line of the trace, and has other random numbers from there on.
 #
 # It is made from the start, like any other run. So it has the usual limits, and any worker can make it. Only streams of
 # this process change: servers in another process (Go, programs, isolation) would keep their numbers.
@@ -67,7 +67,10 @@ class ContinuationInstrument(Instrument):
 
 
 class DeadlockWatch(Instrument):
-    """Its task starts before the servers, because a constructor can deadlock, too."""
+    """Ends a run as soon as its threads are deadlocked, and not at its time limit.
+
+    Its task starts before the servers, because a constructor can deadlock, too.
+    """
 
     @contextmanager
     def around_boot(self, run: SimulatedRun) -> Iterator[None]:
@@ -75,11 +78,11 @@ class DeadlockWatch(Instrument):
         yield
 
 
-# Connects a debugger with a run. ``debugger.py`` has the debugger itself, which is slow to import.
-
-
 class DebuggerInstrument(Instrument):
-    """Gives the debugger the servers, so that its commands can show them."""
+    """Gives the debugger the servers, so that its commands can show them.
+
+    ``debugger.py`` has the debugger itself, which is slow to import.
+    """
 
     def __init__(self, purpose: ForDebugger) -> None:
         self._debugger = purpose.debugger
@@ -89,7 +92,10 @@ class DebuggerInstrument(Instrument):
 
 
 class EventLimit(Instrument):
-    """The run ends as *timed out* at the first event beyond the limit. Log lines do not count."""
+    """Gives a run up when its trace has become longer than the caller can afford.
+
+    The run ends as *timed out* at the first event beyond the limit. Log lines do not count.
+    """
 
     def __init__(self, most_events: int) -> None:
         self._most_events = most_events
@@ -105,11 +111,11 @@ class EventLimit(Instrument):
         trace.subscribe(count)
 
 
-# What the fields of an implementation's messages mean. ``side_runs/learn_fields.py`` finds that out.
-
-
 class MessageNames(Instrument):
-    """Lets the network translate unknown names. If they have not been learned yet, ``NotLearned`` ends the try."""
+    """Lets the network translate unknown names. If they have not been learned yet, ``NotLearned`` ends the try.
+
+    ``side_runs/learn_fields.py`` finds out what the fields of an implementation's messages mean.
+    """
 
     def __init__(self, request: RunRequest, lessons: Lessons) -> None:
         self._request = request
@@ -130,11 +136,11 @@ class LearningInstrument(Instrument):
         yield
 
 
-# Drops a try whose failure may be due to its injected pauses alone. ``setup/slow_runs.py`` has the rule.
-
-
 class SlownessExcuse(Instrument):
-    """Raises ``ExcusedBySlowness``, so that the test is made again without pauses."""
+    """Drops a try whose failure may be due to its injected pauses alone. ``setup/slow_runs.py`` has the rule.
+
+    It raises ``ExcusedBySlowness``, so that the test is made again without pauses.
+    """
 
     def review(self, run: SimulatedRun, judgement: Judgement) -> Judgement:
         verdict, failure = judgement

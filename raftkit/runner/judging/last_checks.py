@@ -122,7 +122,7 @@ def _failure_after_kill(run: SimulatedRun) -> Failure | None:
     return stuck_start(servers) or run.oracle_runner.find_fault(servers, now_ns, checks_memory=checks_memory)
 
 
-# Judges the calls that end a server: ``Kill`` itself, and the ``start`` that a test with pauses makes after it.
+# Two calls are judged when a server ends: ``Kill`` itself, and the ``start`` that a test with pauses makes after it.
 #
 # The clients of the course's tests of churn can call a Raft that has just been killed. A lock that is never released
 # hangs such a test, and is a bug in any design. An exception is only a warning: a library may say so that it has

@@ -215,7 +215,7 @@ def text_digest(path: Path) -> str:
     return ""
 
 
-# Finds the files that a Raft in Python may import, without running or parsing it.
+# The files that a Raft in Python may import are found without running or parsing it.
 #
 # Each word of an import counts as a possible module: ``from parts import log`` leads to ``parts.py``, ``parts/log.py``
 # and ``log.py``. That may find a file too many.

@@ -1,4 +1,4 @@
-"""Collects what a world records of the servers' statements and fields, and ties the records to the trace."""
+"""Runs a test with a world that records the servers' statements and fields, and ties the records to the trace."""
 
 import time
 from collections import defaultdict, deque

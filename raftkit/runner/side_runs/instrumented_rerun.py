@@ -1,4 +1,4 @@
-"""Reruns, instrumented, a run that has failed, and adds the line of the violation to its failure."""
+"""Makes the instrumented rerun of a run that has failed, and adds the line of the violation to its failure."""
 
 from collections.abc import Iterator
 from dataclasses import replace

@@ -40,7 +40,7 @@ CHANCE = 0.01
 def with_final_blame(
     request: RunRequest, result: Result, run: Callable[[RunRequest], Result], seconds: float
 ) -> Result:
-    """Return the result with the blame that about ``seconds`` of further runs support."""
+    """Return the result with the blame that about ``seconds`` of side runs support."""
     failure = result.failure
     if failure is None or failure.blame is None or failure.blame.is_final or result.cpu_seconds > seconds:
         return result

@@ -1,4 +1,7 @@
-"""Searches for causes while a batch goes on, so that Ctrl-C leaves a full report."""
+"""Searches for causes while a batch goes on, so that Ctrl-C leaves a full report.
+
+Of the failures, the first of each kind is explained.
+"""
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable

@@ -140,7 +140,7 @@ class BatchLoop:
                     self._has_machine_fault = True  # extra runs would end in the same way
 
     def _poll(self) -> bool:
-        """Update the view when that is due, and return whether the pool must begin no extra run.
+        """Update the view when that is due, and return whether the pool must begin no more runs.
 
         Raises:
             RunCancelled: Even the runs under way must end, as when the user has interrupted or closed the output.

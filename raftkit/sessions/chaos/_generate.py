@@ -1,4 +1,4 @@
-"""From a seed to a scenario.
+"""From a seed to a scenario, and on to its suite: text that a person could have written, and can change.
 
 Each part is drawn from a stream of its own: fixing one of them, as with ``--servers 5``, leaves the
 others as they are. Nemeses are drawn as a *swarm* (Groce and others, "Swarm Testing", 2012): each seed

@@ -1,4 +1,4 @@
-"""What a scenario is: plain data, before it is written as a suite."""
+"""What a scenario is: plain data, before it is written as a suite, and the options and nemeses that it may have."""
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace

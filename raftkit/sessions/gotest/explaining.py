@@ -1,4 +1,7 @@
-"""Chooses which stored failures of a lab's own tests are explained, and stores their causes."""
+"""Chooses which stored failures of a lab's own tests are explained, and stores their causes.
+
+While its runs go on, ``raftkit gotest`` explains the first failure of each kind, and a near miss.
+"""
 
 from collections.abc import Generator, Hashable, Iterable
 from contextlib import closing

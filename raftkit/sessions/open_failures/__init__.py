@@ -1,7 +1,7 @@
 """The record of the failures and findings that have not passed since. ``--last-failed`` and ``--watch`` repeat them.
 
-``_outcomes.py`` says what is recorded, ``_outcomes.py`` when an entry leaves the record, ``_files.py`` where it is
-stored, and ``_files.py`` what runs next.
+``_outcomes.py`` says what is recorded, and when an entry leaves the record. ``_files.py`` says where it is stored, and
+what runs next.
 
 Each test is repeated with the seeds with which it has failed, and a finding with ``--oracles all``. A seed that has
 crossed the total limit repeats all tests. A test that no longer exists leaves the record. A run that checks less, as

@@ -1,6 +1,7 @@
-"""Stores the record beside ``.raftkit/runs``, in one file for ``test`` and one for ``gotest``.
+"""Stores the record, and chooses from it what ``--last-failed`` runs.
 
-A command sees the files of the current folder and of those above it, as it sees their runs.
+The record lies beside ``.raftkit/runs``, in one file for ``test`` and one for ``gotest``. A command sees the files of
+the current folder and of those above it, as it sees their runs.
 """
 
 import dataclasses

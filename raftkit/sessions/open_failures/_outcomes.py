@@ -1,7 +1,8 @@
-"""What the runs of a command change in the record.
+"""The entries of the record, and what the runs of a command change in them.
 
-A run leaves its entry when it is made again: the same test and seed, in the same mode, and with no higher limit. If it
-fails again, it moves to the entry of the new command.
+An entry has the runs of one command that are still open, and all that is needed to repeat them. A run leaves its entry
+when it is made again: the same test and seed, in the same mode, and with no higher limit. If it fails again, it moves
+to the entry of the new command.
 
 After an edit, a seed may take another path, and the seeds of bugs that were fixed long ago must not pile up. So a run
 then also leaves when its test has run with as many new seeds as it took to find it: one for an everyday failure, but

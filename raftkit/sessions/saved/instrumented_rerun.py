@@ -1,4 +1,4 @@
-"""Reruns, instrumented, a failure that is saved in its folder, and stores what was found there."""
+"""Makes the instrumented rerun of a failure that is saved in its folder, and stores what was found there."""
 
 import math
 import os
@@ -25,7 +25,7 @@ from raftkit.support.paths import RESULT_FILE, TRACE_FILE, states_file
 
 
 class UninstrumentedFailure:
-    """A saved failure that has not been rerun instrumented yet.
+    """A saved failure that has had no instrumented rerun yet.
 
     Attributes:
         request: The run that failed.
@@ -37,7 +37,7 @@ class UninstrumentedFailure:
         self.result = result
 
     def make(self, child: RunnerClient, seconds: float = math.inf) -> Failure | None:
-        """Rerun it instrumented, and return the failure as it is stored now."""
+        """Make the rerun, and return the failure as it is stored now."""
         failure = child.rerun_instrumented(self.request, self.result, seconds).failure
         if failure is not None and failure != self.result.failure:
             with suppress(OSError):
@@ -45,7 +45,7 @@ class UninstrumentedFailure:
         return failure
 
     def make_with_picture(self) -> None:
-        """Rerun it instrumented, however long that takes, and draw its picture again."""
+        """Make the rerun, however long that takes, and draw the failure's picture again."""
         from raftkit.report.timeline import draw_beside  # slow to import
 
         with closing(RunnerClient()) as child:
@@ -56,9 +56,9 @@ class UninstrumentedFailure:
 
 
 def find_uninstrumented(run: SavedRun) -> UninstrumentedFailure | None:
-    """Return the named failure, if it has not been rerun instrumented and the implementation is as it was.
+    """Return the named failure, if it has had no instrumented rerun and the implementation is as it was.
 
-    A folder that has been moved is not rerun instrumented: it may come from another person, and its result names the
+    A folder that has been moved gets no rerun: it may come from another person, and its result names the
     code to run.
     """
     folder = run.path / run.selected_test

@@ -1,4 +1,7 @@
-"""Finds the run that a command names: ``last``, a run's id, a test in it, a failure's id, or a path."""
+"""Finds the run that a command names: ``last``, a run's id, a test in it, a failure's id, or a path.
+
+If the user names no failure, and the last run has none to show, it finds an earlier one that is still open.
+"""
 
 import shlex
 from contextlib import suppress

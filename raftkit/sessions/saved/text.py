@@ -376,7 +376,7 @@ def _result(test: TestReport) -> Result:
 def session_defects(stored: Sequence[DefectReport], records: Sequence[ReportedResult]) -> list[Defect]:
     """Return the defects of a run's failures, the one to start with first.
 
-    The folders alone do not say which failure was rerun instrumented in place of which, so the stored groups come
+    The folders alone do not say which failure had the instrumented rerun in place of which, so the stored groups come
     first. Failures that they do not list are grouped anew: those of a killed run, for example.
     """
     ungrouped = {RunOfDefect(record.result.id, record.result.seed): record for record in records}

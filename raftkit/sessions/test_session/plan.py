@@ -1,4 +1,4 @@
-"""The plan of a session: all of its runs, in the order in which their results are judged and shown.
+"""The settings of a session, and its plan: all of its runs, in the order in which results are judged and shown.
 
 A run is known by its *position*, which is its index in ``SessionPlan.runs``. The controller and all workers have the
 same plan, so a position means the same run in every process.
@@ -220,7 +220,7 @@ class Settings:
         trace_dir: The folder that keeps the trace of every run, or None to keep only those of failures.
         json: The file for the JSON report, or None.
         live_logs: Whether the implementation's log lines are printed while it runs.
-        instruments_later: Whether workers skip the instrumented run that finds the line of a failure. ``raftkit test``
+        instruments_later: Whether workers skip the instrumented rerun that finds a failure's line. ``raftkit test``
             then makes it after pytest has ended, once for all failures that look alike.
     """
 

@@ -29,7 +29,7 @@ class ResultRecords:
 
     Attributes:
         tested: The implementation's source, as it was when the session began.
-        instrumented_instead: For the position of a failure that had no instrumented run, the folder of a similar
+        instrumented_instead: For the position of a failure that had no instrumented rerun, the folder of a similar
             failure that had one.
     """
 

@@ -1,4 +1,8 @@
-"""The way of a result: into the ledger, onto the disk, and then to the listener, which shows it."""
+"""The way of a result: into the ledger, onto the disk, and then to the listener, which shows it.
+
+The results also give the JSON report, for ``run.json`` and ``--json``, and the facts that decide the session's verdict.
+The comment above ``SessionOutcome`` has the invariants of that verdict.
+"""
 
 from __future__ import annotations
 
@@ -143,7 +147,8 @@ class SessionResults:
         for record in complete_records:
             self._listener.on_complete(record)
 
-        # Drawing is slow, so it comes last. A failure that is rerun instrumented later is drawn then, with its line.
+        # Drawing is slow, so it comes last. A failure whose instrumented rerun comes later is drawn then, with its
+        # line.
         for record in complete_records:
             is_instrumented_later = self.settings.instruments_later and record.result.verdict.is_failure
             if has_folder(record.result) and not is_instrumented_later:
@@ -223,7 +228,7 @@ class ResultFiles:
                 self.warnings.append(warning)
 
 
-# Gathers the facts that decide the verdict of a whole session. ``raftkit/report/ending.py`` decides it from them.
+# The facts that decide the verdict of a whole session. ``raftkit/report/ending.py`` decides it from them.
 #
 # The ending is computed anew whenever it is asked for, so a draft of the report and the last screen cannot differ by
 # a stale copy. It counts every verdict that has come, even one that the ledger still holds back. Until ``is_closed``,

@@ -1,7 +1,8 @@
 """What a world's process left behind: its Python stack, and the end of what it printed.
 
-The implementation controls both files. They are read up to a bound, as text, and a source line is shown
-only of the implementation's own files: a forged stack must not make the judge read others.
+The stack is what Python's fault handler has written. The implementation controls both files. They are read up to a
+bound, as text, and a source line is shown only of the implementation's own files: a forged stack must not make the
+judge read others.
 """
 
 import linecache

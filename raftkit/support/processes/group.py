@@ -1,4 +1,7 @@
-"""A process that leads a group of its own, and is ended with everything that it has started."""
+"""A process that leads a group of its own, and is ended with everything that it has started.
+
+While a test runs, a runner and the processes of its servers also share one core.
+"""
 
 import contextlib
 import fcntl

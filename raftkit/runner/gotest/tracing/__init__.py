@@ -11,6 +11,6 @@ the command (``raftkit/sessions/batch/workers/pool.py``).
 Where the trace is *blind*, correct servers can seem to break a rule, as after a killed Raft has won an election
 (``judging.py``). The oracles of messages, the invariants and the explainer all stop at that line.
 
-An instrumented run records one layer. Above Raft that is the service, unless Raft is to blame. Of a service, it
+An instrumented rerun records one layer. Above Raft that is the service, unless Raft is to blame. Of a service, it
 records reads and changes of its data instead of statements.
 """

@@ -328,7 +328,7 @@ def _told(objection: Objection) -> str:
     return f"at t={seconds(objection.at_ns)}, {short_headline(failure.summary)} ({failure.kind})"
 
 
-# Explains "apply out of order" by what a killed Raft has applied.
+# What a killed Raft has applied can explain "apply out of order".
 #
 # Many testers keep one log for a server and its successor. So the successor's log has a gap if the killed Raft sends
 # index 40 while the successor is at index 0, although each of the two applies in order.

@@ -1,4 +1,4 @@
-"""Repeats a test that has failed under ``--harsh`` with fewer pauses, to find the one that mattered."""
+"""Repeats a test that has failed under ``--harsh`` with fewer delays, to find the pause or request that mattered."""
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
@@ -75,7 +75,7 @@ def _is_same_complaint(first: Failure, second: Failure) -> bool:
     return bool(first.variant) and without_numbers(second.variant) == without_numbers(first.variant)
 
 
-# Finds out whether a failure needs a request that ``source/harsh/crashes.go`` has held until a restart.
+# A failure may need a request that ``source/harsh/crashes.go`` has held until a restart.
 #
 # A repeat is the failed run up to that request. The request is named if the failure stays when it comes a millisecond
 # later, and goes when it is not held. Either changes all that follows, so only those just before the failure are tried.

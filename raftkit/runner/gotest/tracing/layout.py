@@ -1,4 +1,7 @@
-"""Which servers, groups, links and clerks a tapped run has. Only labrpc and the arguments of Make say that."""
+"""Which servers, groups, links and clerks a tapped run has. Only labrpc and the arguments of Make say that.
+
+The trace gets the state of the links in its own terms: servers that are connected, and partitions among those.
+"""
 
 from collections.abc import Sequence
 from dataclasses import dataclass

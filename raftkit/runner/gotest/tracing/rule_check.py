@@ -1,4 +1,7 @@
-"""Gives a tapped run to the oracles and the invariants. Nothing is written or explained, so this is cheap."""
+"""Gives a tapped run to the oracles and the invariants, and looks for a stall at its end.
+
+Nothing is written or explained, so this is cheap.
+"""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -128,7 +131,7 @@ def _with_fields(run: TappedRun) -> tuple[WrittenTrace, RuleCheck]:
     )
 
 
-# Proves that a run was stuck at its end, and not merely late.
+# A stall is the proof that a run was stuck at its end, and not merely late.
 #
 # A tester's patience proves nothing. For example, it waits half a minute for an entry that an extra election has
 # rightly replaced. So the trace must show something that every correct lab would have done in that time.
@@ -218,7 +221,7 @@ def _stuck_clerk(events: Sequence[Event], since_ns: int) -> str:
 
 
 def find_violations(written: WrittenTrace, events: Sequence[Event]) -> RuleCheck:
-    """Return one violation of each kind, and how much the rules have checked."""
+    """Give one group to the invariants. Return one violation of each kind, and how much they have checked."""
     recording, seen = recording_of(written, written.checked_lines), _checked_events(written, events)
     if recording is None:
         if written.checked_lines < written.lines - 1:
@@ -241,7 +244,7 @@ def find_violations(written: WrittenTrace, events: Sequence[Event]) -> RuleCheck
 
 
 def has_step(step: Failure, written: WrittenTrace, events: Sequence[Event]) -> bool:
-    """Whether it is this group that has taken a violation."""
+    """Whether the violation has happened in this group."""
     recording, trace = (
         recording_of(written, written.checked_lines),
         RunHistory(_checked_events(written, events)),

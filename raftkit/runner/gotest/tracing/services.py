@@ -1,4 +1,7 @@
-"""The failure of a lab above Raft: which call has failed, and whether Raft has a part in that."""
+"""The failure of a lab above Raft: which call has failed, and whether Raft has a part in that.
+
+To find the call that the tester complains of, it checks the answers that the clerks have got.
+"""
 
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""The files that a Dask worker needs for runs: an implementation's sources, and suites."""
+"""The files that a Dask worker needs for runs (an implementation's sources, and suites), and where it lays them out."""
 
 import contextlib
 import os

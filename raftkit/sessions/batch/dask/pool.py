@@ -1,4 +1,7 @@
-"""The pool whose runs are made on a Dask cluster: what the client does, and what a Dask worker does for it."""
+"""The pool whose runs are made on a Dask cluster: what the client does, and what a Dask worker does for it.
+
+A worker sends outcomes as bytes, which the client checks before it uses them.
+"""
 
 import re
 import zlib

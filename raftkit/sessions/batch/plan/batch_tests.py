@@ -1,4 +1,4 @@
-"""Finds what a batch of runs is about: the implementation, and tests with unique names."""
+"""Finds what a batch of runs is about: the implementation, its optional parts, and tests with unique names."""
 
 import os
 import re

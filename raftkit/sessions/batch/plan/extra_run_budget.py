@@ -108,7 +108,7 @@ EARLY_WORK = 600_000
 MOST_RUNS = 8
 """Of one kind after one seed, so that the next plain run never waits for long."""
 SHORT_RUN_EVENTS = 1_000
-"""With pauses, a longer run has only its messages checked. Such runs must be many, since each has other places."""
+"""With pauses, a longer run has only its messages checked. Such runs must be many, as each has other pause sites."""
 REPEAT_PENALTY = 10
 """A run that only repeats a known finding is planned as if it cost this many times as much. Such runs do not stop,
 because a second mistake may show in one of them, and an earlier occurrence is easier to explain."""

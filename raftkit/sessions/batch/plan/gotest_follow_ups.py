@@ -1,4 +1,4 @@
-"""Chooses the extra runs that follow one seed of a gotest batch.
+"""Chooses the extra runs that follow one seed of a gotest batch, by a ledger of the work that it has done so far.
 
 Each kind of extra run earns a share of the work that the plain runs have done, and pays for its runs from that. So
 a kind whose runs turn out to be costly gets fewer of them, and none starves another. ``extra_run_budget.py`` has the

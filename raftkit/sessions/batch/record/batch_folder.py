@@ -1,4 +1,4 @@
-"""Makes and locks the folder of a batch."""
+"""Makes the folder of a batch, and locks it, so that two commands cannot write their results there at once."""
 
 import fcntl
 import glob

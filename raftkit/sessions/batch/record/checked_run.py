@@ -1,5 +1,4 @@
-"""The record of an extra run, also of one that only the tester has judged; see
-``raftkit/sessions/batch/plan/extra_runs.py``."""
+"""The record of an extra run, also of one that only the tester has judged; see ``plan/extra_runs.py``."""
 
 import msgspec
 

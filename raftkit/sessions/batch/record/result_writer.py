@@ -1,4 +1,7 @@
-"""Records the outcome of a run: the files beside its trace, and then its line in the journal."""
+"""Records the outcome of a run: the files beside its trace, and then its line in the journal.
+
+A run's folder has its trace, its result, and the files that repeat it.
+"""
 
 import contextlib
 import os

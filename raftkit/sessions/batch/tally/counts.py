@@ -1,4 +1,4 @@
-"""Counts the verdicts and times of each test, and prints them as a table."""
+"""Counts the verdicts and times of each test, estimates its failure rate, and prints these as a table."""
 
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field

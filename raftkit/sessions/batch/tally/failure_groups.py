@@ -1,4 +1,7 @@
-"""What a batch has found so far: counts for each test, and groups of failures, in constant memory."""
+"""What a batch has found so far: counts for each test, and groups of failures, in constant memory.
+
+The groups are then sorted into defects.
+"""
 
 from bisect import insort
 from collections import deque

@@ -84,7 +84,7 @@ class RunProgress:
         self.warnings: list[str] = []
         self.run_warnings = RunWarnings()
         self.is_stopping = False
-        """Whether no extra run begins."""
+        """Whether no more runs begin."""
         self.before = 0
         """Runs that were done when this session began."""
         self.session_events = 0

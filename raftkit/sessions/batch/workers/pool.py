@@ -2,6 +2,8 @@
 
 :class:`LocalPool` uses the cores of this machine, :class:`~raftkit.sessions.batch.dask.pool.DaskPool` those of a
 cluster. Both give each task to a worker that the command supplies, so the results are the same.
+
+:class:`WorkerProcesses` takes the work in Python that the threads of a pool could only do one at a time.
 """
 
 import os

@@ -30,7 +30,7 @@ FIRST_CHECKED = 4
 ADVANCE_EVENTS = 500
 """What the early seeds may check besides. That buys many runs of a cheap test, and none of a costly one."""
 MOST_IN_ADVANCE = 2
-"""Extra runs would show little that is new."""
+"""More runs would show little that is new."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -1,8 +1,8 @@
 """Which failures and findings are made again to find their lines. ``raftkit why`` does that for the others.
 
 One bug fails many tests, and finding its line once is enough. So failures that look alike form a group, and the first
-quick one of each is rerun instrumented. The choice follows from the caller's order, and not from which worker has ended
-first.
+quick one of each gets an instrumented rerun. The choice follows from the caller's order, and not from which worker has
+ended first.
 """
 
 from collections.abc import Callable, Hashable, Iterable, Iterator
