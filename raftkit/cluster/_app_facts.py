@@ -251,7 +251,7 @@ def _ask_whether_it_saves(failure: Failure) -> ContractError:
     )
 
 
-# Tells each server of an app what an attempt to connect to the others would meet.
+# This part tells each server of an app what an attempt to connect to the others would meet.
 #
 # An app can ask that without sending anything, as by gRPC's ``channel_ready``. And which of its timeouts ends a call
 # depends on whether the call has got a connection.

@@ -97,7 +97,7 @@ def _out_of_time(limit_ns: int) -> RunFailed:
 
 # The fault ``slow_places``: tells the world when threads may be held, and writes each pause into the trace.
 #
-# Slowness ends at ``heal``, or after 10 s, and its time counts for no limit.
+# Injected pauses end at ``heal``, or after 10 s, and their time counts for no limit.
 
 FAULT = 0
 """Other faults count from 1. Their numbers name their random streams, which slowness must not change."""

@@ -29,7 +29,7 @@ DEFAULT_SCENARIOS = (
     "chaos/partitions::TestRefusedVotesChaos",
 )
 """With one seed and about half a second of CPU time, each finds a bug of the zoo that the other tests miss or find by
-chance, or reaches a sentence of ``invariants/sentences.py``. The last one can only make a warning, on the
+chance, or reaches a sentence of ``invariants/sentences.py``. The last one can only give a warning, about the
 commonest mistake with the election timer.
 
 Left out are scenarios that fail a Raft for more than the lab asks: progress without new commands, quick elections in

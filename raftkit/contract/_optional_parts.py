@@ -112,8 +112,8 @@ def _wrong_value(cls: type, name: str, wanted: str) -> ContractError:
 
 # The optional parts as a Go package or a program declares them. Both use the same names and values.
 #
-# //raftkit:parts reads lease_drift=0.1 changes=joint in_force=applied has_learners transfers
-# {"type": "parts", "reads": true, "changes": "joint"}
+#     //raftkit:parts reads lease_drift=0.1 changes=joint in_force=applied has_learners transfers
+#     {"type": "parts", "reads": true, "changes": "joint"}
 
 PART_NAMES = (
     "reads, lease_drift=0.1, changes=single or joint, in_force=appended or applied, has_learners, transfers"

@@ -137,7 +137,7 @@ def _looks_like_raft(file: Path) -> bool:
     )
 
 
-# Finds the Python files that belong to one program with a Raft, by their imports.
+# This part finds the Python files that belong to one program with a Raft, by their imports.
 #
 # A repository often holds several programs, such as a MapReduce beside the Raft. What those import says nothing about
 # the Raft. Nothing runs here, so an import is matched to a file by its name. The result only chooses the text of a

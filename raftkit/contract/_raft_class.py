@@ -1,4 +1,7 @@
-"""Finds the files that may be an implementation: a Python file that defines a Raft, or a program."""
+"""Finds the files that may be an implementation: a Python file that defines a Raft, or a program.
+
+A Python file is parsed for that, never imported. A program speaks raftkit's protocol itself, in any language.
+"""
 
 import ast
 import os

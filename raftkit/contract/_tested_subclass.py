@@ -26,7 +26,7 @@ _HARMLESS_WRAPPERS = ("dataclass", "final", "ABCMeta")
 _MAKES_CLASSES = ("exec", "globals", "new_class")
 _MAIN_GUARD = "__name__ == '__main__'"
 
-# Rebuilds the class hierarchy of a Python file from its syntax tree, without running any of its code.
+# This part rebuilds the class hierarchy of a Python file from its syntax tree, without running any of its code.
 #
 # An *outline* is an empty class with the name and the bases of a class in the source. It has ``start`` and
 # ``get_state`` if the source defines them. ``find_class`` looks at nothing else, so it can choose among outlines,

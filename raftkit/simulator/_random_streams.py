@@ -1,4 +1,4 @@
-"""Random streams under control: numbers that are chosen, and streams that stop being random.
+"""Random streams under control: numbers that are chosen, streams that stop being random, and continuations.
 
 A chosen number lies at a certain place of its range: the lowest for the server that is to time out
 first, the highest for the last. So the order of the timeouts is known. Several servers may have the

@@ -1,4 +1,7 @@
-"""The sorts of fields: how each is written in YAML, read, described and put into the schema."""
+"""The sorts of fields: how each is written in YAML, read, described and put into the schema.
+
+Classes that are read from a mapping declare their fields with these sorts, and are made of nodes here.
+"""
 
 import re
 import unicodedata

@@ -31,7 +31,7 @@ def run_steps(
     The cluster is already there, with the test's servers, network and service. Faults of its background
     come beside the steps, from the ``nemesis`` that faults among the steps come from, too. Every step
     is reported to ``on_step`` when it begins and when it has ended, also those that run in tasks of
-    their own, and what they warn of to ``on_warning``. At the end what still runs in the background is
+    their own, and their warnings to ``on_warning``. At the end what still runs in the background is
     waited for, clients are stopped, and what a ``workload`` saw is judged.
 
     Steps allow what the tester of the lab's ``edition`` allows.

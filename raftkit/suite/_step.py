@@ -1,4 +1,7 @@
-"""What every step is: a frozen dataclass with declared fields, a sentence, and a way to run."""
+"""What every step is: a frozen dataclass with declared fields, a sentence, and a way to run.
+
+A running step has a context: the cluster, the variables, and its place in the test.
+"""
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager

@@ -1,4 +1,8 @@
-"""Reads the fields of a suite that change its tests: ``other_sizes``, ``editions`` and ``slow_places``."""
+"""Reads the fields of a suite that change its tests: ``other_sizes``, ``editions`` and ``slow_places``.
+
+``other_sizes`` says how the tests run on an app that has a fixed number of servers, and ``editions`` how they differ
+for the Go labs of some years. A suite's ``slow_places`` stands for that field in its tests.
+"""
 
 import re
 from collections.abc import Callable

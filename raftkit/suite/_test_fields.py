@@ -1,4 +1,8 @@
-"""Reads the fields of a test that are not steps: those of a key/value service, ``seeds`` and ``timeouts``."""
+"""Reads the fields of a test that are not steps: those of a key/value service, ``seeds`` and ``timeouts``.
+
+It also checks which steps and fields fit a test of a service. ``seeds`` has a test's *pinned* seeds, which run beside
+those that a command picks at random. ``timeouts`` has the order in which servers time out, and the timeouts' lengths.
+"""
 
 import re
 from collections.abc import Callable, Mapping

@@ -205,7 +205,7 @@ class DeliverRequest(_Message, frozen=True, tag="DeliverRequest", gc=False):
     In an instrumented run, ``line`` is the line of the trace that shows this message. The world copies it into the
     ``Received`` record of the thread that gets the message.
 
-    To put a question to a copy of a server, the harness reuses a real request. ``numbers`` then replace the values of
+    To put a question to a clone of a server, the harness reuses a real request. ``numbers`` then replace the values of
     some fields, because only the world can decode its ``args``.
     """
 

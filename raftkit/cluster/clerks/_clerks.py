@@ -1,4 +1,7 @@
-"""The clerks of one test: starts their calls, waits for them, and checks the service by what they saw."""
+"""The clerks of one test: starts their calls, waits for them, and checks the service by what they saw.
+
+Calls go through clerks in either data model, and are recorded in the trace and in a history.
+"""
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace

@@ -1,4 +1,8 @@
-"""A workload: clients at work on a cluster, and the judgement of what they saw."""
+"""A workload: clients at work on a cluster, the service that they use, and the judgement of what they saw.
+
+The service is a state machine above each server, which does what the commands in the server's log ask for. Each client
+draws its requests from its own stream, with values that no other client writes.
+"""
 
 from collections.abc import Callable, Mapping
 from functools import partial

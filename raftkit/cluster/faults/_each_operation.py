@@ -1,4 +1,4 @@
-"""Crashes a server at every save that differs in kind, once for each sort of loss.
+"""Crashes a server at every save that differs in kind, once for each sort of loss, and makes a snapshot arrive late.
 
 ALICE (Pillai and others, OSDI 2014) and CrashMonkey (Mohan and others, OSDI 2018) cut a short workload at every place.
 Most places of a Raft's workload repeat each other, so here a place is a pair: an operation, and the one before it.
@@ -197,7 +197,7 @@ class _SaveWatcher:
             self.late_snapshot.release()
 
 
-# Holds an InstallSnapshot back, so that it reaches a server which has restarted from a newer snapshot.
+# This part holds an InstallSnapshot back, so that it reaches a server which has restarted from a newer snapshot.
 #
 # Such a server may not yet have the commit index that tells it that the request is old. Like labrpc, this repeats no
 # request. So a leader that sends only one at a time is never overtaken by itself.

@@ -1,4 +1,4 @@
-"""The fault injector: numbers faults, begins and ends them, and writes that into the trace."""
+"""What every fault is, and the injector, which numbers faults, begins and ends them, and writes that into the trace."""
 
 from collections import Counter
 from collections.abc import Callable

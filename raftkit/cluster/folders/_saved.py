@@ -1,6 +1,6 @@
 """One server's folder: an image, the changes since, which of them are synced, and what a power loss leaves.
 
-What a sync covers (``_saved`` has the sources):
+What a sync covers (the comment on power loss below has the sources):
 
 - The sync of a file covers its bytes and its size, and that of a folder covers its names (fsync(2)).
 - In the model ``power``, the sync of a file also covers its own name, and a name covers all earlier changes of names.
@@ -170,7 +170,7 @@ def name_orders(change: FileChange, model: DiskModel) -> set[tuple[str, int]]:
 # ``posix`` adds what weaker file systems do, and what fsync(2) allows:
 #
 # - A name needs the sync of its folder (fsync(2)), and the names of two folders have no order (ALICE: "dir op → any
-# op").
+#   op").
 # - A file's size may be recorded without its new bytes. They are then zeros or old data (ext4(5), ``data=writeback``;
 #   ALICE §2.2.1). An append may be cut at any byte, as in the default model of ALICE's tool.
 #

@@ -3,7 +3,7 @@
 It carries bytes between numbered servers. Of Raft it knows the names of its messages, so that a rule can be
 aimed at one; it knows nothing of suites, or of where the servers run.
 
-``_message_faults.py`` chooses which messages are late, lost or repeated.
+``_message_faults.py`` chooses which messages are late, lost or duplicated.
 """
 
 from raftkit.cluster.network._message_faults import (

@@ -1,7 +1,7 @@
 """What becomes of each message: its delay, and the rules that drop, hold or duplicate it.
 
-A rule draws from a random stream of its own, so that it leaves the fates of all other messages alone. The
-first that loses a message decides; delays add up, and so do copies.
+Rules act on top of the network's own weather. A rule draws from a random stream of its own, so that it leaves the fates
+of all other messages alone. The first that loses a message decides; delays add up, and so do duplicates.
 """
 
 from collections.abc import Callable
@@ -64,8 +64,8 @@ class DeliveryPlan:
         learns_ns: For a lost one: after how long the caller is told that its call has failed.
             One that is not lost still arrives, but its caller is told so, too.
         delay_ns: How much later than usual it arrives.
-        duplicates_ns: For each further copy of a request: how long after the first it arrives.
-        why: The fault that delays or copies it.
+        duplicates_ns: For each duplicate of a request: how long after the original it arrives.
+        why: The fault that delays or duplicates it.
     """
 
     lost: str = ""

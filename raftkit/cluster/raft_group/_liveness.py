@@ -1,5 +1,6 @@
 """The checks of progress: the whole group without faults, and a majority whose servers hear each other.
 
+Without faults, a leader is soon elected, and all servers apply the commands that it accepts (Raft §5.2, §5.3, §5.6).
 The lab's page wants a new leader within five seconds where a majority can communicate. Here all servers run, and
 all hear each other: so there is a leader that soon, and commands commit; a server that was cut off catches up.
 

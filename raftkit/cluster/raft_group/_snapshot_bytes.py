@@ -145,7 +145,7 @@ def _padding(index: int, size: int) -> bytes:
     return shake_128(str(index).encode()).digest(size)
 
 
-# Writes and reads the snapshots of the course's testers in Go's format gob, because some labs decode them.
+# This part writes and reads the snapshots of the course's testers in Go's format gob, because some labs decode them.
 #
 # This is only as much of gob as those snapshots need: an int, a string, and a ``[]interface{}`` of them. The format
 # is described in Go's ``encoding/gob/doc.go``. A stream is a series of messages, each with its length and the id of a

@@ -1,4 +1,7 @@
-"""A comparison of two versions on behalf of the command line."""
+"""A comparison of two versions on behalf of the command line.
+
+A version is a path, or a file as a git revision has it: ``HEAD~3:raft.py``.
+"""
 
 import io
 import posixpath

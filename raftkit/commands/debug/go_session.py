@@ -1,4 +1,4 @@
-"""A session with Delve, from the build to the comparison with the recorded run.
+"""A session with Delve, at its prompt or for an editor, from the build to the comparison with the recorded run.
 
 A conditional breakpoint would stop the process at every visit of its line, which is too slow in a long test. So the
 build for Delve counts the statements of the user's files (``raftkit/worlds/go/source/prober``). A first run, without

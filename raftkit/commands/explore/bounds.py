@@ -1,4 +1,7 @@
-"""The bounds of a search: the size of the cluster, the commands, and the faults."""
+"""The bounds of a search: the size of the cluster, the commands, and the faults.
+
+A test can be explored only if it has no faults or random choices of its own.
+"""
 
 import math
 from dataclasses import dataclass, replace

@@ -153,7 +153,7 @@ def _name(event: RpcSent) -> str:
     return f"S{event.source}'s {what}"
 
 
-# Finds the timeouts in a run's trace whose length could matter.
+# This part finds the timeouts in a run's trace whose length could matter.
 #
 # A follower draws a timeout at each heartbeat, and nearly all of them are replaced before even the shortest could end.
 # Their lengths change nothing. What counts is a timeout after which a server neither leads nor hears from a leader.

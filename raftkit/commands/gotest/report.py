@@ -1,4 +1,4 @@
-"""The reports that only ``gotest`` has: one seed in the lines of the lab's tester, and JSON that lists every run."""
+"""What only ``gotest`` reports: one seed as the lab's tester prints it, JSON with every run, and a harder command."""
 
 from collections import Counter
 from contextlib import suppress
@@ -136,7 +136,7 @@ class JsonFile(ResultFile):
 
 
 def next_step(options: BatchOptions, package: Package, spec: BatchSpec) -> str:
-    """Return the lines that follow a pass. It leads one step up: more seeds, --race, --harsh, ``raftkit test``."""
+    """Return the lines that follow a pass. They lead one step up: more seeds, --race, --harsh, ``raftkit test``."""
     if options.resume:
         return ""
     mode, runs, impl = spec.mode, spec.seeds.size or MANY_RUNS, ["--impl", spec.versions[0].named]

@@ -60,7 +60,7 @@ from raftkit.support.option_values import duration_text
 ENOUGH = Fraction(1, 2)
 """This share of a test's runs must pass or fail; with fewer, the test is inconclusive."""
 
-# Finds the seeds with which a submission's tests together take longer than the total limit.
+# This part finds the seeds with which a submission's tests together take longer than the total limit.
 #
 # A grading makes each run on its own. So the limit is applied afterwards, to the times in the journal, and a rubric
 # can gain or lose it without a new run. The tests of a seed count together, in the rubric's order, if one ``raftkit

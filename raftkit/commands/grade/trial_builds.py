@@ -1,4 +1,7 @@
-"""Tells a preview which submissions a grading run would refuse, and builds its Go labs as that run would."""
+"""Tells a preview which submissions a grading run would refuse, and builds its Go labs as that run would.
+
+A build runs none of the lab's code.
+"""
 
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -99,7 +102,7 @@ def _line(error: ContractError) -> str:
     return error.message if is_complete else f"{error.message}: {shorten(first, LONGEST_TEXT)}"
 
 
-# Tells a preview which submissions a grading would refuse, so that both have the same list.
+# A preview and a grading run must have the same list of refused submissions.
 
 
 def with_refusals(

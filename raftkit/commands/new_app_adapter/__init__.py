@@ -4,9 +4,9 @@
 
     Procfile ──▶ _procfile ─────────────┐
     none ──▶ _project makes drafts      ├──▶ _trial runs the app ──▶ _watched_run reads the trace
-             (_examples, _parameters) ──┘       │                    _addresses and _variables conclude
+             (with _examples) ──────────┘       │                    and finds the addresses; _variables concludes
                                                 ▼
-                                             _adapter_text, with _submit and _any_size
+                                             _adapter_text, with _submit and _examples
 
 ``_env_values`` keeps the values of env files out of the adapter, and off the screen.
 """

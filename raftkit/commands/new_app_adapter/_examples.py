@@ -1,6 +1,9 @@
 """Finds the command lines that a project shows, and makes those of all servers from that of the first.
 
 ``python node.py n1 8001 n2:8002,n3:8003`` has an id that counts from 1, a port, and a list of the other servers.
+
+Command lines are also drafted from the options, arguments and environment variables that an app's code asks for. Lines
+that count up, as with the ports 5000, 5001 and 5002, are written as expressions for any number of servers.
 """
 
 import ast

@@ -1,4 +1,7 @@
-"""Reads the trace of a watched run. The app could have written any of its lines, so each is checked."""
+"""Reads the trace of a watched run. The app could have written any of its lines, so each is checked.
+
+Each server gets the address at which it listens, under the host by which the others call it.
+"""
 
 import re
 from collections import defaultdict

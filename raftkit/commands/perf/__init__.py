@@ -2,6 +2,6 @@
 
 ::
 
-    a batch for each version ──▶ a trace ──▶ its samples ──▶ figures ──▶ comparison ──▶ table, page, JSON
-    batch.py                                 samples.py      compare.py  compare.py
+    a batch for each version ──▶ a trace ──▶ its samples ──▶ figures, compared ──▶ table, JSON, page
+    batch.py                                 samples.py      compare.py            table.py     page.py
 """

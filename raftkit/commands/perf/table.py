@@ -1,4 +1,4 @@
-"""The table of figures and the notes below it, as text for both the terminal and the page."""
+"""The table of figures and the notes below it, as text for the terminal and the page, and the report in JSON."""
 
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass

@@ -1,4 +1,4 @@
-"""Decides which candidates fail in the same way as the original test."""
+"""Runs candidates, several at a time, and decides which fail in the same way as the original test."""
 
 import itertools
 import time
@@ -235,7 +235,7 @@ def bound(result: Result) -> int:
     return max(SHORT, LONGER * result.counted_events)
 
 
-# Runs the smallest test with other seeds, to choose the seeds that its file pins.
+# This part runs the smallest test with other seeds, to choose the seeds that its file pins.
 #
 # One seed would do today. But an edit of the implementation or another release gives it another run, and the more seeds
 # the test has, the more likely it is that one of them still shows the bug.

@@ -1,4 +1,7 @@
-"""The session of ``raftkit shrink``: its progress, the output file and the exit code."""
+"""The session of ``raftkit shrink``: its progress, the output file and the exit code.
+
+The file has the smallest suite, below a comment on what failed. The screen ends with advice on how to keep it.
+"""
 
 from __future__ import annotations
 

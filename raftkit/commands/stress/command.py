@@ -1,4 +1,7 @@
-"""What ``raftkit stress`` and ``raftkit chaos`` give the session of a batch."""
+"""What ``raftkit stress`` and ``raftkit chaos`` give the session of a batch, and their JSON report.
+
+The first failure of each kind gets an instrumented rerun while the batch goes on.
+"""
 
 from collections.abc import Callable, Generator, Sequence
 from contextlib import ExitStack, closing
@@ -58,7 +61,7 @@ CHAOS_COST = 40.0
 
 
 class SuiteFailureSearch(FailureSearch[RunnerClient, bool]):
-    """Gives a failure its instrumented run, which stores what it finds in the failure's folder."""
+    """Gives a failure its instrumented rerun, which stores what it finds in the failure's folder."""
 
     def _cost_of(self, entry: Entry) -> FailureToExplain[Entry]:
         return FailureToExplain(run=entry, symptom=None, seconds=expected_seconds(entry.cpu_seconds))
@@ -165,7 +168,7 @@ class StressCommand(BatchCommand):
 
 
 def rerun_folders(batch: Path, folders: list[str], jobs: int) -> None:
-    """Rerun, instrumented, the failures in these folders of a batch, on this machine."""
+    """Give the failures in these folders of a batch an instrumented rerun, on this machine."""
     saved = [failure for folder in folders if (failure := find_uninstrumented(SavedRun(batch, folder)))]
     failures = [
         FailureToExplain(run=failure, symptom=failure, seconds=expected_seconds(failure.result.cpu_seconds))

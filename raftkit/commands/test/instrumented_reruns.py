@@ -30,7 +30,7 @@ class FailedTest:
 
     Attributes:
         position: The run's index in the plan.
-        like: The failure that was rerun instrumented in its place, if any.
+        like: The failure that got the instrumented rerun in its place, if any.
     """
 
     position: int
@@ -56,7 +56,7 @@ class FailedTest:
 
 
 def rerun_session_failures(results: SessionResults, jobs: int) -> None:
-    """Look for the lines of the failures that the workers have not rerun instrumented, and store them."""
+    """Look for the lines of the failures that got no instrumented rerun in a worker, and store them."""
     ledger = results.ledger
     records = results.records
 
@@ -102,7 +102,7 @@ def _failed_tests(results: SessionResults) -> list[FailedTest]:
 
 
 def rerun_failures(runs: list[FailedTest], jobs: int, on_instrumented: Callable[[FailedTest], None]) -> None:
-    """Rerun, instrumented, one failure of each symptom, and link the others to it.
+    """Give one failure of each symptom an instrumented rerun, and link the others to it.
 
     ``on_instrumented`` gets each run that has changed.
     """
@@ -152,7 +152,7 @@ def _to_explain(run: FailedTest, known_kinds: set[str]) -> FailureToExplain[Fail
 
 
 def _link_to_instrumented(failures: list[FailureToExplain[FailedTest]]) -> None:
-    """Point each other failure to an instrumented one with the same symptom, preferably one with a line."""
+    """Point each other failure to one of the same symptom with an instrumented rerun, preferably one with a line."""
     instrumented = [failure for failure in failures if failure.run.was_instrumented]
     instrumented.sort(key=lambda failure: not failure.run.failure.code)
     best_by_symptom: dict[Hashable, FailedTest] = {}

@@ -62,8 +62,9 @@ class Options:
 
     def make_settings(self, implementation: str) -> Settings:
         """Return the settings of a session that begins now, for the implementation that has been found."""
-        # Usually only one of several similar failures is rerun instrumented, because `raftkit why` can do the others
-        # later. But a program that reads a report cannot call `why`, and -v prints each failure right after its log.
+        # Usually only one of several similar failures gets an instrumented rerun, because `raftkit why` can do the
+        # others later. But a program that reads a report cannot call `why`, and -v prints each failure right after its
+        # log.
         needs_every_line = bool(self.json or self.junit or self.verbose)
         # `checks_rules` means that the user has typed `--oracles all`. That asks for further runs after pytest, which
         # read it from these options. It must not change the first run of a test, or its repeat command.

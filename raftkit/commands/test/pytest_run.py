@@ -1,4 +1,4 @@
-"""Starts pytest for ``raftkit test``.
+"""Starts pytest for ``raftkit test``, and keeps the user's pytest plugins and options out of it.
 
 pytest's arguments only set up pytest itself, and name no test. The settings and the plan go as values, through
 ``Handover``. pytest then calls the hooks in ``raftkit/pytest_plugin/__init__.py``.

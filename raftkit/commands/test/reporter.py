@@ -1,4 +1,7 @@
-"""The output of a session of ``raftkit test``. During the tests, it takes the place of pytest's own."""
+"""The output of a session of ``raftkit test``. During the tests, it takes the place of pytest's own.
+
+It includes the lists that ``--collect-only`` and ``--durations`` print.
+"""
 
 import sys
 from collections.abc import Callable, Iterable

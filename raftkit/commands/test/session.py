@@ -1,4 +1,7 @@
-"""A session of ``raftkit test``: choose the runs, let pytest make them, explain failures, and print the last screen."""
+"""A session of ``raftkit test``: choose the runs, let pytest make them, explain failures, and print the last screen.
+
+After a pass, that screen suggests a command that tests harder.
+"""
 
 from __future__ import annotations
 

@@ -18,7 +18,7 @@ OWN_MAKER, RESET = "makeSubmittedPersister", "resetAddedFields"
 """In a graded copy: the submission's ``MakePersister``, and the function that gives its values to the added fields."""
 _OF_PERSISTER = ("Persister", "MakePersister", OWN_MAKER, RESET)
 
-# Adds statements at the beginning of a function. No line moves.
+# This part adds statements at the beginning of a function. No line moves.
 
 
 class Function(NamedTuple):

@@ -1,11 +1,11 @@
 """Holds threads at pause sites, to find the bug that hides between releasing a lock and taking it again.
 
-``_holding`` finds where a thread is, ``_holding`` decides whether that is slow, and ``_holding`` ties both to a kernel.
+``_holding`` finds where a thread is, decides whether it pauses there, and ties both to a kernel.
 
-A place is a lock, an unlock, an operation on a queue, condition or event, or the start of a thread, also within a
+A pause site is a lock, an unlock, an operation on a queue, condition or event, or the start of a thread, also within a
 call of the tester. With asyncio, it is an ``await`` that suspends. In some runs, a thread's call of a peer is one, too.
 
-``_holding`` has a twin for Go in ``raftkit/worlds/go/source/slow/``.
+Its choice of pauses has a twin for Go in ``raftkit/worlds/go/source/slow/``.
 ``raftkit/runner/setup/slow_runs.py`` and ``raftkit/runner/gotest/deciding_run.py`` say which failures slowness excuses.
 """
 

@@ -1,4 +1,4 @@
-"""The injected pauses of one kernel."""
+"""The injected pauses of one kernel: the user's lines that lead to an operation, and how long a thread pauses there."""
 
 import os
 import queue
@@ -31,7 +31,7 @@ _UNSAFE = frozenset({"<module>", "__del__"})
 OnHeld = Callable[[int, PlaceKind, int, bool, str], None]
 """Takes the place's number, the operation, the pause, whether that is in a gap, and the site."""
 
-# Decides which places are slow, and how long each pause is. ``worlds/go/source/slow`` has the same rules for Go.
+# Decides which places get pauses, and how long each pause is. ``worlds/go/source/slow`` has the same rules for Go.
 #
 # As in FoundationDB's BUGGIFY, each run switches some places on. If all were slow, threads would keep their order,
 # and no leader would last. As in Fray, only operations that synchronize are places: without data races, a pause

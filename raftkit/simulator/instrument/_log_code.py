@@ -1,4 +1,4 @@
-"""Finds the code of a module that only logs: statements, functions, and the locks of these.
+"""Finds and marks the code of a module that only logs: statements, functions, and the locks of these.
 
 Adding a print to a function of the Raft must not make that function a logger, or its lock a logger's. So printing alone
 is never enough: a logger has a logger's name, or does nothing else. A wrong guess costs only some interruptions and
@@ -273,7 +273,7 @@ def _uses(name: str, scope: ast.AST) -> list[ast.AST]:
     ]
 
 
-# Marks the code that only logs. The builtins give these a meaning::
+# This part marks the code that only logs. The builtins give these a meaning::
 #
 #     lock = threading.Lock()          lock = LOG_LOCK(threading.Lock)
 #     print(self.last_index())         with LOGGING: print(self.last_index())

@@ -179,7 +179,8 @@ def level_of_number(number: int) -> str:
     return logging.getLevelName(rank).lower()
 
 
-# Applies ``--log-level`` to a server's copy of ``logging``, or else notices the lines that the default level hides.
+# This part applies ``--log-level`` to a server's copy of ``logging``, or else notices the lines that the default level
+# hides.
 #
 # The option works as in pytest: it lowers the level of the root logger, and captures every record that reaches a
 # logger's handlers, whatever their levels are. A level that the code has given to a named logger stays.

@@ -1,6 +1,6 @@
 """Data races: what threads of one server share, and whether anything orders them.
 
-:mod:`_clocks` tracks happens-before, :mod:`_locks` reports hand-overs to it, and :mod:`_shadow` records
+:mod:`_clocks` tracks happens-before, :mod:`_monitor` reports hand-overs to it, and :mod:`_shadow` records
 the accesses to each object and finds two that nothing orders. Instrumented code calls the shadow.
 """
 

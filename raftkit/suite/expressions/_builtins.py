@@ -1,4 +1,4 @@
-"""The names and functions that every expression knows."""
+"""The values of expressions, their kinds for the check before a run, and the built-in names and functions."""
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace

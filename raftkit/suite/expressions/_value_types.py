@@ -1,4 +1,8 @@
-"""What a field wants of its expression, and the expression that stands there."""
+"""What a field wants of its expression, and the expression that stands there.
+
+Before an expression runs, its kind is checked: undefined names and impossible operations are refused. For ``raftkit
+suites show``, it is put into words: ``between 0 ms and 499 ms``.
+"""
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field

@@ -57,7 +57,10 @@ def share_of(chance: Expression, n: int | None) -> Fraction | None:
 
 
 class ExcusableStep(Step):
-    """Such a step. It declares the field itself, as its last one."""
+    """A step with the field ``unless``, which names a fact after which a correct Raft may fail the step.
+
+    It declares the field itself, as its last one.
+    """
 
     unless: str | None
 

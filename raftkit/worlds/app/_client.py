@@ -183,7 +183,7 @@ def _reply_class(request: Any, path: str) -> Any:
     )
 
 
-# Runs the app's own client, with modules of its own, on the machine of the server that is to get a command.
+# This part runs the app's own client, with modules of its own, on the machine of the server that is to get a command.
 #
 # A real client looks for the leader, and tries again. But a test offers a command to one server, once. So every address
 # of a server leads to this one, and the client is ended when it sends its word again.

@@ -90,7 +90,7 @@ def _has_snapshot(now: StateReading, committed: int) -> bool:
     return type(now.snapshot_index) is int and 0 < now.snapshot_index <= committed
 
 
-# Compares an app's log with what it was, to find committed entries that are gone.
+# This part compares an app's log with what it was, to find committed entries that are gone.
 #
 # With a and b committed, the log ``a b c`` may become::
 #

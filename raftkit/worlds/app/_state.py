@@ -216,7 +216,7 @@ class AppState:
             self._committed.popleft()
 
 
-# Finds the entry that only marks a heartbeat, as in ``entries=[Entry(term, key="heartbeat")]``.
+# This part finds the entry that only marks a heartbeat, as in ``entries=[Entry(term, key="heartbeat")]``.
 #
 # No log has it, so the oracles must not take it for the entry behind ``prev_log_index``. It looks like a no-op. But a
 # leader cannot send no-ops of its term at more indexes than it has added to its own log.
@@ -285,7 +285,7 @@ def _are_entries(value: Any) -> bool:
     )
 
 
-# Compares the term and the role that a test asks for with those that the server's own messages have shown.
+# This part compares the term and the role that a test asks for with those that the server's own messages have shown.
 #
 # A variable can change and still be the wrong one, such as a ``term`` that counts only the server's own elections.
 

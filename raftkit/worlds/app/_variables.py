@@ -319,7 +319,7 @@ def _role_named(name: str) -> str:
     return ""
 
 
-# Decides whether a property of an app only reads variables.
+# This part decides whether a property of an app only reads variables.
 #
 # raftkit reads the state between the steps of the app's threads, where no lock, file or socket is simulated. So it
 # calls no property whose source does anything else, or uses another member of the app that does.

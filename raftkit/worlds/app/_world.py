@@ -1,4 +1,4 @@
-"""The world of an app. It differs from any other Python world in who takes a request, and in what is no verdict."""
+"""The world of an app. It differs from the Python world in who takes a request, and in what is no verdict."""
 
 from functools import partial
 from typing import Any

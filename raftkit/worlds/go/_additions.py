@@ -84,7 +84,8 @@ def _names(file: GoFile) -> set[str]:
     return fields | {each.name for each in file.declarations}
 
 
-# Keeps the small helpers of the tester that a lab's own code uses, such as ``makeSeed`` in the course's config.go.
+# This part keeps the small helpers of the tester that a lab's own code uses, such as ``makeSeed`` in the course's
+# config.go.
 #
 # A build sees neither the tester's files nor the package's tests. If the compiler misses a name that one of them
 # declares, the build gets a copy of that file in which all else is blank. The helper is then the lab's own version, and

@@ -28,7 +28,7 @@ from raftkit.worlds.go._patched_stdlib import SOURCE
 from raftkit.worlds.go._tinykv import ADAPTER_FILE
 from raftkit.worlds.go._toolchain import Toolchain
 
-# Keeps the cache within its size: what has not been used for the longest time leaves first.
+# This part keeps the cache within its size: what has not been used for the longest time leaves first.
 #
 # Other commands use the cache meanwhile, and hold no lock on it. So the time of a file tells when it was last used, and
 # a file that a running build may still need always stays.

@@ -1,4 +1,7 @@
-"""Builds and runs raftkit's own programs that work on the syntax of a lab. They run none of its code."""
+"""Builds and runs raftkit's own programs that work on the syntax and types of a lab. They run none of its code.
+
+One of them, ``source/inspector``, lets Go's type checker say what a submission does to the course's code.
+"""
 
 from collections.abc import Collection, Iterable
 from enum import StrEnum

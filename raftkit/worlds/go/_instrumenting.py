@@ -1,4 +1,9 @@
-"""The builds whose source a tool rewrites: of an instrumented world, of a tapped run, and for a debugger."""
+"""The builds whose source a tool rewrites: of an instrumented world, of a tapped run, and for a debugger.
+
+An instrumented world has the lab's package as ``source/rewriter`` rewrites it, with ``source/recorder``. A tapped run
+of a lab's own test has its files as ``source/tapper`` changes them, with ``source/taps``. A debugger gets the user's
+files as ``source/prober`` changes them, with ``source/probes``.
+"""
 
 import json
 import re

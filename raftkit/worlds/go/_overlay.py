@@ -177,7 +177,7 @@ def module_of(location: Location) -> str:
     return location.module.removesuffix(f"/{inside}")
 
 
-# Chooses the Persister of a world, and lets it report its saves to ``source/driver/disk.go``.
+# This part chooses the Persister of a world, and lets it report its saves to ``source/driver/disk.go``.
 #
 # A lab keeps its own, because Rafts rely on its details: nil or empty slices, shared bytes, a changed ``Save``.
 # raftkit's stands in if the lab has none that can be watched, and in a grading run, which trusts no student's.

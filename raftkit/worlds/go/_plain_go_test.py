@@ -191,7 +191,7 @@ def _use_compiled_library(survey: Survey, seen: Replacements) -> Clock:
     return Clock.REAL
 
 
-# Reads why ``go test -c`` has refused a lab, and words that as a warning. What Go says is untrusted.
+# This part reads why ``go test -c`` has refused a lab, and words that as a warning. What Go says is untrusted.
 
 LONGEST_QUOTE = 280
 """Four rows of the screen."""

@@ -159,7 +159,8 @@ def other_interface(package: Path, said: str, *, is_service: bool, compiles: boo
     )
 
 
-# Finds methods of ``Raft`` and fields of ``ApplyMsg`` that differ from the lab's, so that raftkit cannot use them.
+# This part finds methods of ``Raft`` and fields of ``ApplyMsg`` that differ from the lab's, so that raftkit cannot use
+# them.
 #
 # Students change these together with their copy of the tester. Their Raft may be correct, but not with raftkit's
 # service.

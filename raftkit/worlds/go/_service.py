@@ -160,7 +160,7 @@ def _put_timing(seen: Replacements, root: Path, module: str, files: list[GoFile]
     seen.put(root / DRIVER / "timing.go", f'package main\n\nimport _ "{module}/{TIMING}"\n')
 
 
-# Puts raftkit's correct Raft below a user's service.
+# This part puts raftkit's correct Raft below a user's service.
 #
 # The user's package stays in the build, with its types and helpers. But its ``Make`` starts raftkit's Raft, and the
 # lab's methods pass their calls on. Any other method works if it reads only the persister, the server's number and

@@ -1,4 +1,7 @@
-"""The process of a program, from its start to its end."""
+"""The process of a program, from its start to its end.
+
+The conversation with it is a line there, and lines back until the program says that it is done.
+"""
 
 import fcntl
 import os

@@ -1,6 +1,7 @@
-"""The world that runs in this process: fast, and only for trusted implementations.
+"""The Python world, which runs in this process: fast, and only for trusted implementations.
 
 It depends on the contract and the kernel, and knows nothing of links, suites or verdicts.
+The world of an app, in ``raftkit/worlds/app/``, builds on this one.
 """
 
 from raftkit.worlds.python._current_folder import FileUse

@@ -292,7 +292,7 @@ def _name(server: Incarnation, lock: BaseLock) -> str:
 # Stores that open their files in C, where raftkit cannot follow them.
 #
 # Such code finds no folder: the folder's path does not exist, and while servers run, the process's own current folder
-# is one that takes no files. So the store raises, and leaves nothing behind. This module tells its error from others.
+# is one that takes no files. So the store raises, and leaves nothing behind. This part tells its error from others.
 
 _MISSING = re.compile("|".join([*map(os.strerror, (errno.ENOENT, errno.EROFS, errno.EBADF)), "fdopen"]))
 """The last two are about the descriptor of a file in the folder, which ``numpy.save`` hands to C."""

@@ -1,4 +1,7 @@
-"""Turns what one server logs and prints into lines for the trace."""
+"""Turns what one server logs and prints into lines for the trace.
+
+The fields of a line have two forms: plain data for programs, and text that reads as in the source.
+"""
 
 import dataclasses
 import os

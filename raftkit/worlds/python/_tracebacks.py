@@ -247,7 +247,7 @@ def short_path(filename: str) -> str:
         return filename
 
 
-# Sees the errors that leave an adapter's file. Libraries catch those of their network class, and go on.
+# This part sees the errors that leave an adapter's file. Libraries catch those of their network class, and go on.
 
 MOST_CALLS = 1_000_000  # tracing is slow, and the first error of an adapter comes early
 

@@ -2,7 +2,7 @@
 
 The decoder has checked the types. Here every field is compared with what the judge itself has sent and
 counted: which servers exist, in which incarnation, which calls wait for an answer, and what time it is.
-A Python world keeps these rules by itself. So a violation comes from the implementation's code, which
+The Python world keeps these rules by itself. So a violation comes from the implementation's code, which
 controls the process and its pipe.
 """
 
@@ -63,7 +63,7 @@ from raftkit.worlds.sandbox._messages import Advanced
 LONGEST_NAME = 1_000
 """Characters of a method's name, a topic, a kind."""
 LONGEST_TEXT = 20_000
-"""Characters of any other text; the local world clips its own at less than half of that."""
+"""Characters of any other text; the Python world clips its own at less than half of that."""
 MOST_OUTPUTS = 100_000
 """What one stop of the world can bring; a step of a server brings one or two."""
 _NUMBER = 1 << 62

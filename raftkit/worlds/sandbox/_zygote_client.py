@@ -1,4 +1,7 @@
-"""The judge's side of the zygote: started once, asked for one process a world, which two pipes tie to the judge."""
+"""The judge's side of the zygote: started once, asked for one process a world, which two pipes tie to the judge.
+
+It also has each locked process as the judge sees it, from its birth to its end.
+"""
 
 import atexit
 import contextlib

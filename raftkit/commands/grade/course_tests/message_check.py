@@ -141,7 +141,7 @@ def _repeat(
     return MessageCheck()
 
 
-# Finds a server that applies a command which it cannot know, unless it shares memory with another server.
+# This part finds a server that applies a command which it cannot know, unless it shares memory with another server.
 #
 # A server learns a command from a ``Start`` that it accepts, from a message, or from what it has saved before a crash.
 # Every doubt counts for the lab: a message has brought a command as soon as it is sent, and one that cannot be read has

@@ -113,8 +113,7 @@ def _last(name: str) -> str:
     return name.rpartition(".")[2]
 
 
-# What a submission has added to one of the teacher's files.
-#
+# -- Additions to any of the teacher's files
 # The course lets students edit ``shardcfg.go``, and some add a method, a constant or a field. The tests rely on the
 # rest of that file: with ``NShards = 1``, hardly a shard would move.
 

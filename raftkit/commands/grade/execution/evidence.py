@@ -226,7 +226,8 @@ def localize_signature(broke: FailureSignature, folder: Path) -> FailureSignatur
     )
 
 
-# Makes the evidence of earlier sessions fit today's submission and rubric, so that a report shows today's failure.
+# This part makes the evidence of earlier sessions fit today's submission and rubric, so that a report shows today's
+# failure.
 
 DIGEST_FILE = "digest"
 EARLIER = "earlier"

@@ -1,4 +1,4 @@
-"""Which failures of a grading are rerun instrumented, and how what was found joins their evidence.
+"""Which failures of a grading get an instrumented rerun, and how its findings join their evidence.
 
 No verdict or point changes.
 """
@@ -35,8 +35,9 @@ SCRATCH = "examined"
 def runs_to_instrument(grade: StudentGrade, rubric: Rubric, grading: Path) -> Iterator[tuple[int, RunGrade]]:
     """Yield one kept failure of each group that the student may see in full, with the position of its test.
 
-    It is the group's quickest one. Groups that have been rerun instrumented, or would take too long, are left out. Each
-    failure of a key/value service is a group of its own, because each must say whether Raft or the service has failed.
+    It is the group's quickest one. Groups that have had an instrumented rerun, or would take too long, are left out.
+    Each failure of a key/value service is a group of its own, because each must say whether Raft or the service has
+    failed.
     """
     seen = [
         (position, run)

@@ -19,7 +19,7 @@ class RunConditions(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=Tru
         cpu_seconds: Limit on processor time.
         memory_bytes: Limit on memory.
         apart: Whether each server is in a process of its own.
-        fail_on_warnings: Whether a warning fails the run in which it is made.
+        fail_on_warnings: Whether a warning fails the run in which it occurs.
     """
 
     python: str

@@ -149,7 +149,7 @@ class GradingWorker:
                 self._check(task.implementation, task.mode)
                 return GradingOutcome(task=task)
             if task.implementation.endswith(".go"):
-                # Build it first if this machine has not: a run that seems slow is not rerun instrumented.
+                # Build it first if this machine has not: a run that seems slow gets no instrumented rerun.
                 self._check(task.implementation, task.mode)
             if task.is_instrumented:
                 return GradingOutcome(task=task, result=self._run(task, task.test))

@@ -2,6 +2,8 @@
 
 Teachers edit these tables, or save another file under the same name, and then continue with ``--resume``. A table has
 no room for a checksum, so the checksums are in a file of their own.
+
+``feedback.zip`` has each student's report and timeline, named so that Canvas and Moodle know whose they are.
 """
 
 import csv

@@ -1,4 +1,4 @@
-"""What a grading remembers between its sessions, to notice that a line without a stamp is out of date.
+"""Notices that a decision is out of date: by its stamp, or by a record that a grading keeps between its sessions.
 
 The record only causes questions. Points follow from the submissions, the rubric, the roster and the decisions alone.
 

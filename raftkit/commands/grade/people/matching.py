@@ -1,4 +1,4 @@
-"""Finds the roster's row of each person in a download.
+"""Finds the roster's row of each person in a download, and knows a roster's headings and cells in several languages.
 
 Headings depend on the course system and its language, so people are looked up in every column. The column in which most
 of them are found counts. A number alone is no proof: groups, accounts and student cards all have small numbers.

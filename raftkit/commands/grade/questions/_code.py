@@ -1,4 +1,4 @@
-"""Questions about a submission's code: cheats, failed checks, code that others have too, and lenient editions."""
+"""Questions about a submission's code: cheats, checks that could not look, shared code, and lenient editions."""
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
@@ -64,7 +64,8 @@ def skipped_checks(facts: ClassFacts, one: UnpackedSubmission) -> Questions:
         yield from facts.ask(Topic.CHECKS, facts.undecided(one), *texts, otherwise=otherwise)
 
 
-# Questions about code that comes with raftkit, or that others have submitted, too. Those who share code get one.
+# Questions about code that comes with raftkit, or that others have submitted, too. Those who share code get one
+# question.
 
 
 def copies(facts: ClassFacts) -> Questions:

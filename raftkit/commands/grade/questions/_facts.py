@@ -1,4 +1,4 @@
-"""What is known of a class, and how that becomes a question with lines to paste."""
+"""What is known of a class, and how that becomes a question with lines to paste and their effects on the grades."""
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -205,7 +205,7 @@ def _choices(
     )
 
 
-# Says what each choice does to the grades. Its lines are tried, by the code that applies them after pasting.
+# This part says what each choice does to the grades. Its lines are tried, by the code that applies them after pasting.
 #
 # A choice shows no points if it needs code that has not run, or a ``title`` or ``deadline`` that is yet to be filled
 # in.

@@ -1,4 +1,7 @@
-"""The forms in which course systems deliver a class: what they write around the files that people hand in."""
+"""The forms in which course systems deliver a class: what they write around the files that people hand in.
+
+Beside the files, some systems also write who the students are, and when they handed in.
+"""
 
 import contextlib
 import re

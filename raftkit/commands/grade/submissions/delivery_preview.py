@@ -1,4 +1,4 @@
-"""The preview table: each student's files, and which of them is run."""
+"""The preview table: each student's files, which of them is run, and its first syntax error."""
 
 import ast
 import os

@@ -1,4 +1,7 @@
-"""Finds the implementation in a submission, as ``raftkit test`` and ``gotest`` do in the student's own folder."""
+"""Finds the implementation in a submission, as ``raftkit test`` and ``gotest`` do in the student's own folder.
+
+Several files with a Raft in them are identical copies, or versions among which the staff must choose.
+"""
 
 import re
 from collections.abc import Sequence

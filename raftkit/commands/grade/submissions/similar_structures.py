@@ -35,7 +35,7 @@ SAMPLING = 8
 """One sequence in so many goes into the index."""
 CANDIDATES = 10
 
-# Reduces code to its structure, which names, comments, layout and the order of functions do not change.
+# This part reduces code to its structure, which names, comments, layout and the order of functions do not change.
 #
 # `if rf.term < args.Term {` becomes the tokens `if x . x < x . x {`. The structure of a file is the set of all short
 # sequences of such tokens within its functions. Each sequence is kept as a checksum that is the same in every process.

@@ -1,4 +1,7 @@
-"""grpcio's channels for threads. The real ones are in C, with sockets and threads of their own, so these stand in."""
+"""grpcio's channels for threads. The real ones are in C, with sockets and threads of their own, so these stand in.
+
+A channel's states are as in gRPC's "Connectivity Semantics and API".
+"""
 
 from collections.abc import Callable
 from contextlib import suppress

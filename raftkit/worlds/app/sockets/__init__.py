@@ -4,13 +4,13 @@
 
     the app ──▶ socketserver, makefile, asyncio's transports     the standard library's own code
                    ▼
-                _socket, _select, _loop    the calls, with Linux's results and errors
+                _socket, _modules          the calls, with Linux's results and errors
                    ▼
-                _host                      one server's ports, and its ends of connections (_connection)
+                _host                      one server's ports, and its ends of connections (_connection);
+                                           it keeps out what only confirms that a request has come
                    ▼
                 _calls                     turns what is written into the requests and replies of the harness:
-                                           _formats decodes it, _message names it, and _pairing finds its request;
-                                           _receipts keeps out what only confirms that a request has come
+                                           it decodes a message and finds its request, and _message names it
 
 The harness keeps the order of each connection, and sends again what it has lost (``cluster/network/_tcp.py``).
 

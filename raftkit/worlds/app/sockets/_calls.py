@@ -194,7 +194,7 @@ class SocketCalls:
         return getattr(coroutine, "_serial", task.id)
 
 
-# Finds a message of JSON or pickle in the bytes that an app has written, and returns it as plain data.
+# This part finds a message of JSON or pickle in the bytes that an app has written, and returns it as plain data.
 #
 # A length, a word or both may stand before it, and a short mark behind it: ``\0\0\0\x11VOTE {"term": 3}\n``.
 
@@ -249,7 +249,7 @@ def _read(data: bytes) -> Decoded:
     return read_pickle(data, may_be_cut=True) if data.startswith(pickle.PROTO) else read_json(data)
 
 
-# Finds the request that a message answers.
+# This part finds the request that a message answers.
 #
 # The oracles read a "yes" as a yes to one certain request, so a wrong pair could convict a correct Raft. The candidates
 # are the peer's requests that the app has read and not answered. Mostly there is only one. Otherwise the connection, a

@@ -268,7 +268,7 @@ class SocketHost:
         return host, port
 
 
-# Tells a receipt from a reply.
+# This part tells a receipt from a reply.
 #
 # Some apps answer each message with ``{"ok": true}``, and send the Raft's reply on a new connection. In others, such an
 # answer is the reply. Only what follows shows which it is. So the first one is held up, as a slow network might do.

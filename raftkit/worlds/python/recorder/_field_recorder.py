@@ -12,7 +12,7 @@ from raftkit.worlds.python.recorder._hooks import ENTER, Hooks, enter_statement
 from raftkit.worlds.python.recorder._recorder import NO_THREAD, Recorder
 from raftkit.worlds.python.recorder._sites import Function
 
-# Compiles a module for a recording of fields alone. Of the usual calls, only ``enter`` and ``wrote`` remain.
+# This part compiles a module for a recording of fields alone. Of the usual calls, only ``enter`` and ``wrote`` remain.
 
 
 class FieldHooks(Hooks):

@@ -238,12 +238,13 @@ def _matches_all(pattern: ast.pattern) -> bool:
     return isinstance(pattern, ast.MatchAs) and (pattern.pattern is None or _matches_all(pattern.pattern))
 
 
-# Compiles a module of a service. Beside the usual calls of the recorder, it has some that show what it reads::
+# This part compiles a module of a service. Beside the usual calls of the recorder, it has some that show what it
+# reads::
 #
-# self.state           c.owner("state", self).state
-# values[key]          c.first(values)[c.key(key)]
-# values.get(key)      c.first(values).get(c.key(key))
-# key in values        c.first(key) in c.container(values)
+#     self.state           c.owner("state", self).state
+#     values[key]          c.first(values)[c.key(key)]
+#     values.get(key)      c.first(values).get(c.key(key))
+#     key in values        c.first(key) in c.container(values)
 
 
 class ServiceHooks(Hooks):

@@ -15,7 +15,7 @@ from raftkit.worlds.python.recorder._fields import LONGEST_STRING, UNRECORDED, C
 from raftkit.worlds.python.recorder._hooks import ENTER, ServiceHooks
 from raftkit.worlds.python.recorder._recorder import Recorder
 
-# Finds the changes in a service's data. Each value in it has a path, such as ``state.values["x"]``.
+# This part finds the changes in a service's data. Each value in it has a path, such as ``state.values["x"]``.
 #
 # No code of the implementation runs. ``worlds/go/source/recorder/service_data.go`` gives the same texts for Go.
 
