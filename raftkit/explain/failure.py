@@ -1,7 +1,4 @@
-"""The entry of the explainer, with the finders in their order.
-
-Two finders are defined here. They find an adapter that raises, or passes no messages on, as is usual at its first run.
-"""
+"""The entry of the explainer, with the finders in their order."""
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace

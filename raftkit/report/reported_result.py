@@ -1,7 +1,4 @@
-"""A result with what only the run knows about it: how to repeat it, and where its trace is.
-
-It also words what a stored run of another simulator version needs, since its seed gives a different run today.
-"""
+"""A result with what only the run knows about it: how to repeat it, and where its trace is."""
 
 import re
 import shlex

@@ -1,8 +1,7 @@
 """Finds the step that a failure itself names, for when no rule has found an earlier one.
 
 That step is an exception, a loop, a request too many, or what an oracle has convicted: an election, a commit, a
-membership change, or a read. This file also looks behind a step, for a missing ``await`` or a leader that was deposed
-and elected again while it built a request, and tells the messages that led to the step.
+membership change, or a read.
 """
 
 from collections.abc import Callable

@@ -5,12 +5,10 @@ of a save, who leads, and what keeps a server from voting again are easy to misr
 like a deletion if the log's first index is in a field with an unknown name. So on these subjects a rule only raises a
 suspicion, and a witness must confirm it:
 
-- Messages: the trace shows the mistake by itself.
-- A clone: started from the server's disk, it has lost a term, a vote or an entry that it had promised.
-- Vote guards: the source shows no other guard for a vote that was cleared only in memory. A clone must agree.
-- Harm: the term has a second leader, or a check has failed at that very entry or term.
-
-``by_clone.py`` asks the clones, and ``by_messages.py`` has the other three.
+- ``by_messages``: the trace shows the mistake by itself.
+- ``by_clone``: a clone of the server, started from its disk, has lost a term, a vote or an entry that it had promised.
+- ``vote_guards``: the source shows no other guard for a vote that was cleared only in memory. A clone must agree.
+- ``by_harm``: the term has a second leader, or a check has failed at that very entry or term.
 
 Every addition must meet these conditions:
 

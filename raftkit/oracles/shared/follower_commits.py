@@ -1,8 +1,7 @@
-"""Commits that may be right although no reply shows a majority: a follower's own, and those by unreadable messages.
+"""Says when a follower may commit an entry before its leader has.
 
-A follower may commit an entry before its leader has. Among three servers, a leader and one follower are a majority. So
-once both have saved an entry of that leader's term, it is committed (Raft §5.3), and the follower is the first to know.
-Among five, the same code loses entries.
+Among three servers, a leader and one follower are a majority. So once both have saved an entry of that leader's term,
+it is committed (Raft §5.3), and the follower is the first to know. Among five, the same code loses entries.
 """
 
 from collections.abc import Iterator

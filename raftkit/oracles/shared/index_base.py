@@ -1,4 +1,4 @@
-"""A leader's log as it has sent it, and where a log begins: how indexes in messages relate to the service's."""
+"""Where a log begins: how the indexes in messages relate to those that the service sees."""
 
 from collections.abc import Callable
 

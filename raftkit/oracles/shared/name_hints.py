@@ -1,7 +1,4 @@
-"""What an unreadable message suggests to its author, and which checks skip an unreadable snapshot.
-
-The suggestions are hints for people: no oracle relies on them.
-"""
+"""What an unreadable message suggests to its author. These are hints for people: no oracle relies on them."""
 
 import re
 from collections.abc import Collection, Iterable

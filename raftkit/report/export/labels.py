@@ -1,4 +1,4 @@
-"""What an event is called in a viewer, in few words, and the log for ShiViz that consists of these labels."""
+"""What an event is called in a viewer, in few words."""
 
 import sys
 

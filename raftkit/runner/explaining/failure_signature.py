@@ -1,4 +1,4 @@
-"""What broke, so that failures with one cause come together, and whether it proves that a Raft is unsafe.
+"""What broke, so that failures with one cause come together and others do not.
 
 Numbers differ from seed to seed: terms, indexes, moments, which server. What stays is the *kind* of
 failure and its *place*:
@@ -9,8 +9,6 @@ failure and its *place*:
 * for an invariant of Raft (two leaders in one term, a lost entry), nothing: it breaks in whatever test
   happens to run. The failure's variant says in which way it broke;
 * for a check of a key/value service, nothing; the cause that its trace shows takes the place of the variant.
-
-``is_safety_violation`` decides verdicts and exit codes. The comment above it has the invariants that it must keep.
 """
 
 import os

@@ -1,4 +1,4 @@
-"""Repeats a failed run with one difference, for the explainer, and archives a server's folder around a crash."""
+"""Repeats a failed run with one difference, for the explainer."""
 
 from collections.abc import Callable
 from dataclasses import replace

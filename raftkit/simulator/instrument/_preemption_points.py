@@ -1,7 +1,7 @@
-"""Points where a thread of an implementation may be interrupted, and its accesses to variables that functions share.
+"""Points: where a thread of an implementation may be interrupted.
 
-There is a point before each statement of a function, and one between the value and the store of ``self.n = self.n + 1``
-and ``self.n += 1``: Python promises for neither that it happens as a whole. Code of modules and classes has none, since
+There is one before each statement of a function, and one between the value and the store of ``self.n = self.n + 1`` and
+``self.n += 1``: Python promises for neither that it happens as a whole. Code of modules and classes has none, since
 it runs while it is imported, and no coroutine has: nothing comes between two ``await``\\ s.
 """
 

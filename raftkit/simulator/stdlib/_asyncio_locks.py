@@ -1,4 +1,4 @@
-"""Who waits for what in asyncio: owners and waiters of locks, for deadlocks, and readers of a task's exception."""
+"""asyncio's locks with a record of owners and waiters, so that a deadlock can be reported."""
 
 import asyncio
 from asyncio import tasks

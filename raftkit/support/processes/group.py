@@ -1,7 +1,4 @@
-"""A process that leads a group of its own, and is ended with everything that it has started.
-
-While a test runs, a runner and the processes of its servers also share one core.
-"""
+"""A process that leads a group of its own, and is ended with everything that it has started."""
 
 import contextlib
 import fcntl

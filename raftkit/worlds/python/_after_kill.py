@@ -1,7 +1,7 @@
-"""The beginning and the end of a server, and what remains after ``kill()``: running threads, and held log entries.
+"""What remains of servers after ``kill()``: threads that keep running, and log entries that are still held.
 
-A simulated crash ends a server's threads by force, since its process would be gone. The check of what remains
-forces nothing. As in the lab, only ``Kill()`` ends a server: its network is gone, its service takes the
+A simulated crash ends a server's threads by force, since its process would be gone. Here nothing is
+forced. As in the lab, only ``Kill()`` ends a server: its network is gone, its service takes the
 remaining messages, and some time passes.
 """
 

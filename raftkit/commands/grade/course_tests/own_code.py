@@ -1,4 +1,4 @@
-"""Which files of a submission go into the graded module, in what form, and how they could reach into the tester."""
+"""Which files of a submission go into the module that is graded, and in what form."""
 
 import os
 import re

@@ -1,4 +1,4 @@
-"""The lines of the staff's decisions: what one says, how those about a person add up, and how pasted ones are read."""
+"""One line of the staff's decisions, and how several lines about a person add up."""
 
 import re
 from collections.abc import Sequence

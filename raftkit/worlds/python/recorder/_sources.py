@@ -1,4 +1,4 @@
-"""The implementation's files in an instrumented world, the site at which a frame stands, and the recorded fields."""
+"""The implementation's files in an instrumented world, and the site at which a frame stands."""
 
 import ast
 import os
