@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from raftkit.pytest_plugin.messages import ControllerEnd, WorkerEnd, open_worker_end
+from raftkit.pytest_plugin.channel import ControllerEnd, WorkerEnd, open_worker_end
 
 if TYPE_CHECKING:
     from raftkit.pytest_plugin.option_values import SharedChoices

@@ -11,18 +11,15 @@ from typing import TYPE_CHECKING
 import pytest
 
 from raftkit.model import Result, Verdict
-from raftkit.pytest_plugin.handover import WORKER_END, settings_of
-from raftkit.pytest_plugin.messages import (
+from raftkit.pytest_plugin.channel import (
     CANCEL,
     SKIP_WAITING_RUNS,
     START_WAITING_RUNS,
     VERSION,
-    RunResult,
-    WorkerMessage,
-    decode,
-    encode,
     total_limit_signal,
 )
+from raftkit.pytest_plugin.handover import WORKER_END, settings_of
+from raftkit.pytest_plugin.messages import RunResult, WorkerMessage, decode, encode
 from raftkit.runner.child.abnormal_result import RunInfo
 from raftkit.runner.child.client import RunCancelled, RunnerClient
 from raftkit.runner.explaining.rerun_limits import marked_uninstrumented
@@ -119,7 +116,7 @@ class PytestWorker:
         try:
             result = self._run_and_explain(position, request)
         except SourceChanged:
-            raise
+            raise  # it is a kind of RunCancelled, but no interruption
         except RunCancelled:
             if self._is_orphan():
                 os._exit(1)  # nobody is left to take a report

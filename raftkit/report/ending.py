@@ -11,7 +11,8 @@ Every change must keep these invariants:
 - The verdict follows from the fields of ``CommandEnding`` alone, so a command can ask for it at any time.
 - Each planned run is in exactly one of the ``Counts``.
 - No trouble, such as an error of raftkit or a lost report, turns a failure into a doubt. It only prevents a pass.
-- Only a closed output, or a signal that has cost runs, goes before a failure: the command is then interrupted.
+- Once a command has made runs and has ended, only a closed output, or a signal that has cost runs, goes before a
+  failure: the command is then interrupted.
 - The exit code follows from the verdict, except that an implementation that cannot be loaded is always a usage error.
 
 No part passes if an inference has excused all of its tests, except for the few storms and scenarios that ``raftkit

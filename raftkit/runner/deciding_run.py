@@ -113,6 +113,7 @@ def _try_until_one_counts(
             return request, run_test(request, test, instruments)
         except SaveExcused as excuse:
             _remove_trace(request)
+            # The next try ignores such missed saves, and notes whether the clone has kept the promise or did not tell.
             missed_saves.excused[excuse.kind] = excuse.is_kept
         except NotLearned as unknown:
             _remove_trace(request)

@@ -72,7 +72,7 @@ def test_all_commands_can_fail_on_warnings(parsed: list[Any], monkeypatch: pytes
         run(["grade", "class", "--rubric", "rubric.yaml", "-o", "grades", "--fail-on-warnings"])
         == Exit.PASSED
     )
-    assert parsed[-1].fail_on_remarks
+    assert parsed[-1].fail_on_warnings
 
 
 @pytest.mark.parametrize("command", ["test", "gotest"])

@@ -43,7 +43,7 @@ def test_one_copy_clears_all_steps_of_the_same_code(design, copies):
     run, started = run_with_fields(impls_dir() / design, "TestBasicAgree2B"), []
 
     def ask(*question):
-        started.append(run.copies.ask(*question))
+        started.append(run.clones.ask(*question))
         return started[-1]
 
     assert check_fields(run.recording, run.events, Mock(ask=ask)).steps == ()

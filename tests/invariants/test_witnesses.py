@@ -60,13 +60,13 @@ def test_harm_as_a_witness_does_not_say_that_the_test_failed(place):
 def test_a_suspicion_without_a_witness_is_no_finding(tmp_path):
     run = run_with_fields(raft_of("keeps_a_tail", tmp_path), "TestRejoin2B")
     assert any(step.is_sure for step in logs.wrong_entries(run.history()))
-    assert check_fields(run.recording, run.events, copies=None).steps == ()
+    assert check_fields(run.recording, run.events, clones=None).steps == ()
 
 
 @slow
 def test_a_rule_on_votes_needs_no_witness(tmp_path):
     run = run_with_fields(raft_of("votes_twice", tmp_path), "TestLateMessagesStorm")
-    (step,) = check_fields(run.recording, run.events, copies=None).steps
+    (step,) = check_fields(run.recording, run.events, clones=None).steps
     assert (step.name, step.witness) == ("voted_twice", "")
 
 
@@ -167,7 +167,7 @@ def test_a_copy_of_a_go_server_answers_in_a_suite():
         {"Term": term, "CandidateId": 2, "LastLogIndex": 0, "LastLogTerm": last}
         for term, last in ((7, 0), (8, 5))
     ]
-    replies = run.copies.ask(1, len(run.events), ballot.method, requests)
+    replies = run.clones.ask(1, len(run.events), ballot.method, requests)
     assert [(reply["Term"], reply["VoteGranted"]) for reply in replies] == [(7, False), (8, True)]
 
 
@@ -291,7 +291,7 @@ def test_only_a_clone_confirms_an_unsaved_vote(has_clones, tmp_path):
 """,
     }
     run = run_with_fields(raft_of(edits, tmp_path), "TestInitialElection2A", oracles=OracleSet.LAB)
-    (step,) = check_fields(run.recording, run.events, run.copies if has_clones else None).steps
+    (step,) = check_fields(run.recording, run.events, run.clones if has_clones else None).steps
     assert (step.name, bool(step.witness)) == ("not_saved", has_clones)
 
 

@@ -126,9 +126,9 @@ def test_a_test_that_moves_may_take_longer_than_the_idle_limit(child: RunnerClie
 
 @pytest.mark.parametrize(("then", "verdict"), [("pass", Verdict.PASSED), ("time.sleep(60)", Verdict.BUSY)])
 def test_a_cache_that_is_slow_to_trim_is_no_hang_and_excuses_none(child, tmp_path, then, verdict):
-    body = f"""from raftkit.worlds.go import _cache_size
-    _cache_size._files = lambda *_: time.sleep(6) or ()
-    _cache_size.trim_cache(_cache_size.Path({str(tmp_path)!r}))
+    body = f"""from raftkit.worlds.go import _cache
+    _cache._files = lambda *_: time.sleep(6) or ()
+    _cache.trim_cache(_cache.Path({str(tmp_path)!r}))
     {then}"""
     result = child.run(request(tmp_path, body, limits=Limits(idle_seconds=4.0)), ABOUT)
 

@@ -220,14 +220,14 @@ class RequestRouter:
         self._waiting: dict[int, tuple[int, ClientRequest, Task]] = {}
 
     def begin(self, server: int, commands: list[Any]) -> None:
-        """A server's log begins anew: :class:`raftkit.cluster.raft_group.ApplyObserver`."""
+        """A server's log begins anew: ``ApplyObserver``."""
         replica = self.replicas[server] = Replica(self._model, self._requests)
         for command in commands:
             replica.apply(command)
         self._wake(server)
 
     def apply(self, server: int, command: Any) -> None:
-        """A server's log has another command: :class:`raftkit.cluster.raft_group.ApplyObserver`."""
+        """A server's log has another command: ``ApplyObserver``."""
         self.replicas[server].apply(command)
         self._wake(server)
 

@@ -231,7 +231,8 @@ class RunnerClient:
         is_side_run_spent = result.failure is not None and result.failure.variant == IN_SIDE_RUN
         if not is_side_run_spent or request.conditions.has_no_lessons:
             return result
-        # With the paper's names there is no such run. So that the names decide no verdict, the test itself must.
+        # The side run that learns field names has exceeded a limit. A Raft with the paper's names has no such run, and
+        # names must decide no verdict. So run the test without it: only the test's own run may exceed the limit.
         result = self.run(request.under(has_no_lessons=True), run_info, on_log, on_failure)
         warning = (
             "the extra run that learns your RPCs' field names exceeded its limits, so the test ran "

@@ -2,7 +2,8 @@
 
 Invariants: the oracles' last objections come first, so a broken rule fails even a run that is vacuous otherwise. A run
 that has tested nothing passes only where the course's own tester would pass it, and then gets a warning. The checks
-that kill the servers or start clones come last, and a debugged or checked run leaves them out.
+that kill the servers or ask what they have saved come last. Clones for a fixed first leader start earlier, because
+their answer decides whether the run is vacuous. A debugged or checked run leaves out both.
 """
 
 from collections.abc import Sequence

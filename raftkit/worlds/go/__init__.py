@@ -9,7 +9,14 @@ the same for all labs, and compiled once (``_shared_modules.py``). Only what nee
 ``source/world/``, which is compiled after each save.
 """
 
-from raftkit.worlds.go._build import build, build_instrumented, build_probed, run_build, try_build
+from raftkit.worlds.go._build import (
+    build,
+    build_instrumented,
+    build_probed,
+    compile_library,
+    run_build,
+    try_build,
+)
 from raftkit.worlds.go._cache import (
     SOURCE_NAMES,
     BuildInputs,
@@ -117,6 +124,7 @@ __all__ = [
     "cache",
     "cached",
     "check_toolchain",
+    "compile_library",  # for setup.sh of the Gradescope folder
     "data_beyond_limits",
     "debugger_flags",
     "find_toolchain",

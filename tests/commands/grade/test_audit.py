@@ -266,7 +266,7 @@ def test_a_full_audit_catches_a_submission_that_forges_its_results(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """The honest failure is made again in the usual way, which is no difference."""
-    texts = {"ada": REFERENCE, "bob": FORGER.replace("claims.messages", "nothing"), "eve": FORGER}
+    texts = {"ada": REFERENCE, "bob": FORGER.replace("self_reported_runs.messages", "nothing"), "eve": FORGER}
     submissions = hand_in_texts(
         tmp_path, texts, "title: Lab 2\nseeds: 2\nparts: {TestInitialElection2A: 10}\n"
     )

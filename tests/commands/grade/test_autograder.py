@@ -1,7 +1,9 @@
 """Gradescope's folder, run as Gradescope runs it, in a folder that imitates /autograder."""
 
+import importlib
 import json
 import os
+import re
 import subprocess
 import sys
 from collections.abc import Callable
@@ -233,6 +235,11 @@ def test_the_folder_needs_no_index_to_have_raftkit(root):
     for script in ("setup.sh", "run_autograder"):
         assert os.access(root / "source" / script, os.X_OK)
         subprocess.run(["bash", "-n", root / "source" / script], check=True)
+    # No linter sees this import, and the script goes on if it fails.
+    module, name = re.search(
+        r"from (raftkit\S+) import (\w+)", (root / "source/setup.sh").read_text()
+    ).groups()
+    assert callable(getattr(importlib.import_module(module), name))
 
 
 @pytest.mark.slow

@@ -15,7 +15,7 @@ from small_course import make_course, write
 
 from raftkit.cli.commands import run
 from raftkit.commands.grade.rubric.reader import load_rubric
-from raftkit.commands.grade.submissions import same_code as shipped_solutions
+from raftkit.commands.grade.submissions import same_code as same_code_module
 from raftkit.commands.grade.submissions import similar_structures
 from raftkit.commands.grade.submissions.delivery import read_delivery
 from raftkit.commands.grade.submissions.delivery_preview import first_syntax_error
@@ -142,9 +142,9 @@ def test_each_whole_python_raft_in_a_clone_is_recognised_also_from_a_wheel() -> 
         file for file in files if "\nclass Raft:" in file.read_text() and "skeleton" not in file.parent.name
     ]
     assert root / "bench/ordinary_raft.py" in rafts
-    assert [file for file in rafts if not shipped_solutions.shipped_solutions([file])] == []
+    assert [file for file in rafts if not same_code_module.shipped_solutions([file])] == []
     wheel = tomllib.loads((root / "pyproject.toml").read_text())["tool"]["hatch"]["build"]["targets"]["wheel"]
-    assert all(name.startswith(tuple(wheel["force-include"])) for name in shipped_solutions.SOLUTIONS)
+    assert all(name.startswith(tuple(wheel["force-include"])) for name in same_code_module.SOLUTIONS)
 
 
 def test_a_shipped_solution_keeps_its_points(tmp_path: Path) -> None:
@@ -257,7 +257,7 @@ def test_any_bytes_have_a_structure(tmp_path: Path, name: str) -> None:
 
 def test_a_disguised_python_copy_is_a_question_and_costs_no_points(tmp_path: Path, monkeypatch) -> None:
     """Each whole Raft here is a shipped one, so this test lets raftkit know none."""
-    monkeypatch.setattr(shipped_solutions, "_solutions", dict)
+    monkeypatch.setattr(same_code_module, "_solutions", dict)
     own = (impls_dir().parent / "bench/ordinary_raft.py").read_text()
     hand_in_texts(tmp_path, {"a": own, "b": disguised(own), "c": RAFT})
     book = graded(tmp_path, FakePool())

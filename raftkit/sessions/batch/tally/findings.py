@@ -7,7 +7,8 @@ so no unconfirmed finding can hide a violation.
 Every change must keep these invariants:
 
 - Only a confirmed finding fails a command, unless ``--fail-on-warnings`` is given. A confirmation is never taken back.
-- A finding with evidence that awaits its repeat is among the ``errors``, so that it keeps the command from passing.
+- A finding with evidence that awaits its repeat keeps the command from passing: it is among the ``errors``, unless
+  another one is confirmed.
 - The counts, and the run that is chosen for each kind, do not depend on the order in which runs end. That is why ties
   are broken by ``min`` and ``max``, and never by which came first.
 """
