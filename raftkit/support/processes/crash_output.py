@@ -22,7 +22,7 @@ from raftkit.support.processes import fork
 _FRAME = re.compile(r'^  File "(?P<file>.*)", line (?P<line>\d{1,7}) in (?P<function>.*)$', re.MULTILINE)
 _ESCAPE = re.compile(r"\\(?:x[0-9a-f]{2}|u[0-9a-f]{4}|U000[0-9a-f]{5})")
 _THREAD = re.compile(r"^(?:Current t|T)hread .*$", re.MULTILINE)
-_PULSE = str(Path(raftkit.__file__).parent / "runner" / "child" / "main.py")
+_PULSE = str(Path(raftkit.__file__).parent / "runner" / "child" / "heartbeat.py")
 
 DumpedFrame = tuple[str, int, str]
 """File, line and function."""
