@@ -181,9 +181,11 @@ def run_tests(
 
     is_whole_service = [name.lower() for name in names] == [KV]
     default_names = list(PARTS)
-    if names and not is_whole_service and not is_typed(common.context, "names"):
-        # The settings' tests take the place of the lab's parts, so the chaos tests still follow.
-        default_names, names = names, []
+    are_from_settings = bool(names) and not is_typed(common.context, "names")
+    if are_from_settings and not is_whole_service:
+        # Typed names mean "only these". The settings' tests only replace the lab's parts, so the chaos tests follow.
+        default_names = names
+        names = []
     is_narrowed = bool(keyword or go_run or no_storm)
     wants_all_tests = (is_whole_service or not names) and not is_narrowed
     if no_storm and is_whole_service:

@@ -88,10 +88,17 @@ def _reported_stop(replay: ReplayPlan, searches: list[StopSearch], missed_saves:
 
 
 def choose_visit(search: StopSearch, visits: list[Visit]) -> int | None:
-    """Return the index of the visit that a search asks for. For Go, ``source/probes/dry_run.go`` does the same."""
+    """Return the index of the visit at which the debugger should stop, or None if the search matches none.
+
+    A visit is one execution of a statement that the search looks for, and ``visits`` are in the order of the run.
+    For Go, ``source/probes/dry_run.go`` does the same.
+    """
     times = {index: each.at_ns for index, each in enumerate(visits) if search.server in (None, each.server)}
     if not search.looks_back:
         return next((index for index, at_ns in times.items() if at_ns >= search.at_ns), None)
     earlier = [index for index, at_ns in times.items() if at_ns < search.at_ns]
-    at_once = [index for index, at_ns in times.items() if at_ns == search.at_ns]
-    return max(earlier + at_once[: search.visit or None], default=None)
+    at_that_time = [index for index, at_ns in times.items() if at_ns == search.at_ns]
+    if search.visit:
+        # The clock stands still while a thread runs, so a loop visits its lines many times at one moment.
+        at_that_time = at_that_time[: search.visit]
+    return max(earlier + at_that_time, default=None)

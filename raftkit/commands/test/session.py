@@ -49,6 +49,7 @@ def run_session(options: Options) -> int:
         reporter = Reporter(options, selection, plan)
         reporter.print_first_lines()
 
+        # pytest returns only a status. The handover takes the plan in, and leads to the results afterwards.
         handover = Handover(options.make_settings(selection.implementation), plan)
         was_interrupted = False
         try:

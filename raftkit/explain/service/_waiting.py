@@ -75,32 +75,44 @@ def _in_handler(
 
 
 def _retries(operation: ClerkOperation, tries: list[ClerkRequest]) -> Cause:
-    """Say what the group that a clerk keeps asking has done meanwhile."""
-    history, first, deciding = operation.history, tries[0].sent, deciding_request(operation)
+    """Say how far the call of a clerk that still retries has got: to a server, into Raft's log, or to the service."""
+    history = operation.history
+    first_sent = tries[0].sent
+    deciding = deciding_request(operation)
     assert deciding is not None
-    server, group = deciding.server, history.group_of(deciding.server)
+    server = deciding.server
+    group = history.group_of(server)
+
     if not any(each.delivery for each in tries):
         # With more tries than there are servers, a clerk that takes them in turn would have asked another one.
         sticks_to_one = len(tries) > history.size > 1 and len({each.server for each in tries}) == 1
-        text = f"{operation.clerk} has sent {operation.sent_text(tries)} since {at(first)}; none has arrived"
+        sent = operation.sent_text(tries)
+        text = f"{operation.clerk} has sent {sent} since {at(first_sent)}; none has arrived"
         return Cause("unreachable_server" if sticks_to_one and not group else "endless_retries", (), text)
     if not _has_raft(history, server):
         return Cause("endless_retries", (), f"{operation.clerk} is still retrying")
+
+    # A "start" is a command that a leader of this group has accepted.
     starts = [each for each in history.starts if history.group_of(each.server) == group]
-    recent = [each for each in starts if each.at_ns >= first.at_ns]
-    start = next((each for each in recent if _may_be_start_of(operation, each)), None)
-    if start is None:
-        kind, what = ("endless_retries", " for this call") if recent else ("nothing_started", "")
-        earlier = [each for each in starts if not recent or _may_be_start_of(operation, each)]
-        text = f"{group or 'Raft'} has accepted no command{what}" + (
-            f" since {at(earlier[-1])}" if earlier else ""
-        )
-    else:
-        kind = "endless_retries" if _applied_at_leader(history, start) else "nothing_applied"
-        text = f"the clerk is still retrying. At {at(start)}, {_fate_text(operation, start)}"
-    return Cause(
-        kind, (server,), text + _other_command_text(history, starts), proofs=[start] if start else []
-    )
+    recent_starts = [each for each in starts if each.at_ns >= first_sent.at_ns]
+    other_command = _other_command_text(history, starts)
+    own_start = next((each for each in recent_starts if _may_be_start_of(operation, each)), None)
+    if own_start is not None:
+        kind = "endless_retries" if _applied_at_leader(history, own_start) else "nothing_applied"
+        text = f"the clerk is still retrying. At {at(own_start)}, {_fate_text(operation, own_start)}"
+        return Cause(kind, (server,), text + other_command, proofs=[own_start])
+
+    kind = "nothing_started"
+    text = f"{group or 'Raft'} has accepted no command"
+    earlier_starts = starts
+    if recent_starts:
+        # The group still accepts other commands, so only those of this call show when it stopped.
+        kind = "endless_retries"
+        text += " for this call"
+        earlier_starts = [each for each in starts if _may_be_start_of(operation, each)]
+    if earlier_starts:
+        text += f" since {at(earlier_starts[-1])}"
+    return Cause(kind, (server,), text + other_command)
 
 
 def _other_command_text(history: RunHistory, starts: Sequence[Started]) -> str:

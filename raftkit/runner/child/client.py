@@ -364,7 +364,10 @@ class RunnerClient:
         run_info: RunInfo,
         on_frame: OnFrame | None,
     ) -> Any:
-        """Return the child's answer about the session's version. Only a verdict on that version is passed on early."""
+        """Return the child's answer about the session's version. Only a verdict on that version is passed on early.
+
+        If a file is saved meanwhile, the child may have read half of it, so ``with_one_version`` discards the attempt.
+        """
         saves = count_saves()
         has_verdict = False
 
@@ -379,7 +382,8 @@ class RunnerClient:
 
         def discard() -> None:
             self.close()  # the child may remember what it has read
-            if has_verdict:  # it stands, with its trace; only the explanation is in doubt
+            if has_verdict:
+                # The verdict came before the save, and cannot be taken back. Its trace stays, and no attempt follows.
                 raise RunCancelled("a file was saved meanwhile")
             _remove_output(frame)
 

@@ -124,7 +124,10 @@ class Diagnosis:
                 query.since_ns < overdue and not self._cluster.is_stalled(query.server, overdue)
                 for query in self._cluster.unanswered()
             )
-            chain = self._world.deadlock(certain=self._only_safety or not stuck_for_long)
+            # A lock that another thread might still release counts only once the tester has waited for long.
+            # A test of safety alone does not ask for progress, so there it never counts.
+            needs_certainty = self._only_safety or not stuck_for_long
+            chain = self._world.deadlock(certain=needs_certainty)
             if chain:
                 raise RunFailed(self._deadlock(chain), Verdict.DEADLOCKED)
 

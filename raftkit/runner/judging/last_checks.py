@@ -51,6 +51,7 @@ def _accept_fixed_first_leader(run: SimulatedRun) -> None:
     # A debugger would stop in the clones, and a checked run has passed already.
     skips_clones = isinstance(run.request.purpose, ForDebugger | ForCheck)
     if skips_clones or is_fixed_leader(*facts.unelected_leader, run.test.servers, side_run_of(run)):
+        # There is an unelected leader only if the election is the one required event that is still missing.
         facts.missing.clear()
 
 
