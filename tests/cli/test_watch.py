@@ -123,8 +123,12 @@ def test_a_save_restarts_a_run_and_no_process_is_left(tmp_path, end, code):
     raft.write_text(HANGS)
     with closing(Watching(tmp_path, *TESTS, "-j", "2")) as watching:
         watching.until("  ... Passed")
+        # The session looks for changed contents, too, and either it or the watcher may be the first to stop the run.
         save(raft, HANGS + "# again\n")
-        assert "INTERRUPTED" in watching.until("  ... Passed")
+        assert "1 passed, 1 not run" in watching.until("  ... Passed")
+        # Only the watcher stops it for a save of the same contents.
+        save(raft, HANGS + "# again\n")
+        assert "INTERRUPTED  1 passed, 1 not run" in watching.until("  ... Passed")
         others = children(watching.process.pid, recursive=True)
         assert len(others) >= 4  # the watcher, the session, a worker and its child
         os.kill(watching.process.pid, end)
