@@ -181,8 +181,8 @@ def run_tests(
 
     is_whole_service = [name.lower() for name in names] == [KV]
     default_names = list(PARTS)
-    are_from_settings = bool(names) and not is_typed(common.context, "names")
-    if are_from_settings and not is_whole_service:
+    are_defaults = bool(names) and not is_typed(common.context, "names")
+    if are_defaults and not is_whole_service:
         # Typed names mean "only these". The settings' tests only replace the lab's parts, so the chaos tests follow.
         default_names = names
         names = []

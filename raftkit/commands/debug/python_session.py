@@ -90,8 +90,8 @@ def _reported_stop(replay: ReplayPlan, searches: list[StopSearch], missed_saves:
 def choose_visit(search: StopSearch, visits: list[Visit]) -> int | None:
     """Return the index of the visit at which the debugger should stop, or None if the search matches none.
 
-    A visit is one execution of a statement that the search looks for, and ``visits`` are in the order of the run.
-    For Go, ``source/probes/dry_run.go`` does the same.
+    A visit is one execution of the search's line. If the search has no file, it is each time that a thread goes on in
+    the user's code. ``visits`` are in the order of the run. For Go, ``source/probes/dry_run.go`` does the same.
     """
     times = {index: each.at_ns for index, each in enumerate(visits) if search.server in (None, each.server)}
     if not search.looks_back:

@@ -124,7 +124,7 @@ class Diagnosis:
                 query.since_ns < overdue and not self._cluster.is_stalled(query.server, overdue)
                 for query in self._cluster.unanswered()
             )
-            # A lock that another thread might still release counts only once the tester has waited for long.
+            # Here, a lock that another thread might still release counts only once the tester has waited for long.
             # A test of safety alone does not ask for progress, so there it never counts.
             needs_certainty = self._only_safety or not stuck_for_long
             chain = self._world.deadlock(certain=needs_certainty)
