@@ -109,6 +109,21 @@ def test_whatever_is_left_the_next_test_runs_in_a_fresh_child(run: Run, body: st
     assert child != next_child
 
 
+def test_what_only_a_later_seed_leaves_is_found(run: Run) -> None:
+    _, child = run(CLEAN)
+    _, same_child = run("json.JSONEncoder.default = len")
+    _, next_child = run(CLEAN)
+
+    assert child == same_child != next_child
+
+
+def test_a_change_of_a_module_that_was_not_imported_is_found(run: Run) -> None:
+    _, child = run("os.path.commonprefix = len")
+    _, next_child = run(CLEAN)
+
+    assert child != next_child
+
+
 def test_a_finalizer_that_never_ends_is_its_own_tests_fault(run: Run) -> None:
     """It runs when the servers' memory is freed: while the watchdog still looks, and before the next test."""
     body = """\
