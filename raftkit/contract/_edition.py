@@ -57,6 +57,8 @@ def missing_parts(location: Location) -> frozenset[str]:
     parts: set[str] = set()
     for file in built_files(location.path.parent) if location.language.is_package else [location.path]:
         text = read_text(file)
+        if "raftkit:missing" not in text:
+            continue  # every run asks, and the pattern is slow
         for line in _DECLARATION.finditer(text):
             parts.update(line[1].replace(",", " ").split())
             if unknown := sorted(parts - {SAVING, SNAPSHOTS}):

@@ -159,8 +159,7 @@ def _with_side_runs(result: Result, request: RunRequest, lessons: Lessons) -> Re
         result = _with_warning(result, lessons.error)
     if isinstance(request.purpose, ForDebugger | ForRecording):
         return result  # the run that it repeats has reported any failure there
-    with side_run():
-        return replace(result, side_failure=lessons.find_failure(run_and_explain))
+    return replace(result, side_failure=lessons.find_failure(run_and_explain))
 
 
 def _with_version_note(result: Result, test: Test) -> Result:

@@ -69,7 +69,7 @@ class Saved(msgspec.Struct, frozen=True):
     place: SourceLocation
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Spec:
     """What every field has: a sentence, and a default written as in YAML."""
 
@@ -91,7 +91,7 @@ class Spec:
         raise NotImplementedError
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class ExpressionSpec(Spec):
     """An expression of some kind."""
 
@@ -125,7 +125,7 @@ def _tree(node: YamlNode, want: ValueType, booleans: dict[str, bool]) -> Node:
     return parse(node.text, node.place)
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class SavedSpec(Spec):
     """The name of a variable."""
 
@@ -151,7 +151,7 @@ def identifier(node: YamlNode) -> str:
     return node.text
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class WordSpec(Spec):
     """One word out of a few.
 
@@ -199,7 +199,7 @@ def words(node: YamlNode, known: tuple[str, ...]) -> tuple[str, ...]:
     return read_each(node.items, lambda item: word(item, known))
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class TextSpec(Spec):
     """A field of free text."""
 
@@ -232,7 +232,7 @@ def text(node: YamlNode, most: int = MAX_TEXT) -> str:
     return node.text
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class StepsSpec(Spec):
     """A list of steps."""
 
@@ -246,7 +246,7 @@ class StepsSpec(Spec):
         return "a list of steps"
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class AssignmentsSpec(Spec):
     """Names with an expression each, in order."""
 
@@ -275,7 +275,7 @@ class AssignmentsSpec(Spec):
         return "names with their values, such as `{a: 1, b: 2}`"
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class SharedSpec(Spec):
     """The name of shared steps."""
 
@@ -292,7 +292,7 @@ class SharedSpec(Spec):
         return "the name of steps under `shared:`"
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class GroupSpec(Spec):
     """A mapping with fields of its own, or a list of such mappings."""
 
@@ -315,7 +315,7 @@ class GroupSpec(Spec):
         return f"a list of mappings with {names}" if self.many else f"a mapping with {names}"
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Fielded:
     """Something read from a mapping: it knows its place, and declares its fields by the functions below."""
 

@@ -8,6 +8,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from enum import Flag, auto
 from fractions import Fraction
+from functools import cache
 from random import Random
 from typing import Any, ClassVar, NamedTuple, TypeAlias, TypeVar, dataclass_transform
 
@@ -324,7 +325,7 @@ class StepTrait(Flag):
     """It gives commands to a Raft, or looks for such commands. A service would not understand them."""
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Step(Fielded):
     """One step of a test. The docstring's first paragraph is its documentation everywhere.
 
@@ -403,7 +404,8 @@ def step(
 
     def register(cls: _S) -> _S:
         assert name not in STEPS, name
-        dataclass(frozen=True, kw_only=True)(cls)
+        # Python compiles each generated method at every start of raftkit, and nothing compares or prints a step.
+        dataclass(frozen=True, kw_only=True, eq=False, repr=False)(cls)
         cls.name, cls.main, cls.beside, cls.traits = name, main, beside, traits
         STEPS[name] = cls
         return cls
@@ -411,6 +413,7 @@ def step(
     return register
 
 
+@cache
 def steps_with(trait: StepTrait) -> frozenset[str]:
     """Return the names of the steps that have the trait."""
     return frozenset(name for name, cls in STEPS.items() if trait in cls.traits)

@@ -27,7 +27,7 @@ def timeout_ns(timeout: float | None) -> int | None:
         raise ValueError("Invalid value NaN (not a number)")
     if timeout > TIMEOUT_MAX:
         raise OverflowError("timeout value is too large")
-    return max(0, round(timeout * 1e9))
+    return round(timeout * 1e9) if timeout > 0 else 0
 
 
 def _check_limits(blocking: bool, timeout: float) -> None:

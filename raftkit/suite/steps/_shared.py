@@ -78,7 +78,7 @@ def check_ends(left: Expression | None, right: Expression | None, n: int | None)
         raise right.place.error(f"server {ends[0][0]} has no link to itself")
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class FaultStep(Step):
     """A step that lets a fault take hold and goes on at once; it can also stand under `background:`."""
 

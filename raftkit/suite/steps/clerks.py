@@ -14,7 +14,7 @@ MAX_KEYS = 100
 MAX_BYTES = 10_000
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class ClerkStep(Step):
     """A step that only a test with ``clerks`` can have."""
 

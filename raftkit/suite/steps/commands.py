@@ -31,7 +31,7 @@ from raftkit.suite.expressions import (
 from raftkit.suite.steps._shared import MAX_TIMES, UNLESS, ExcusableStep, check_count, count_of
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Expected(Fielded):
     """What the answer to a command must be."""
 

@@ -113,7 +113,7 @@ def check_ways(scope: Scope, ways: Sequence[tuple[Step, ...]]) -> None:
     scope.merge(*branches)
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class Option(Fielded):
     """One of the ways of ``select_tests``."""
 

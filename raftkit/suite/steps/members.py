@@ -30,7 +30,7 @@ class MembersStep(Step):
         return context.group.membership
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class ConfigurationStep(MembersStep):
     """A step that names a configuration."""
 

@@ -25,7 +25,7 @@ CLERK = "clerk"
 OTHER = "other"
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class AimedStep(FaultStep):
     """A fault of messages, and which they are: those that meet every condition that is given."""
 

@@ -15,7 +15,7 @@ _ADVICE = {
 }
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class _CheckTraffic(Step):
     """A budget of what is sent, between two bounds."""
 

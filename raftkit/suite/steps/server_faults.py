@@ -31,7 +31,7 @@ MILLION = 1_000_000
 _PARTLY = ", after a partial write"
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class OutageStep(FaultStep):
     """A fault of whole servers."""
 

@@ -11,7 +11,7 @@ from raftkit.suite.expressions import NUMBER, Expression, Scope, ValueKind
 from raftkit.suite.steps._shared import MAX_TASKS, check_count, count_of, steps_field
 
 
-@dataclass(frozen=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
 class _Tasks(BodyStep):
     """Steps that run in tasks of their own."""
 

@@ -264,7 +264,7 @@ class Server(Incarnation):
         Raises:
             ContractError: There is no such public method.
         """
-        return self.cached_handler(self._handlers, self.cls, method)
+        return self._handlers.get(method) or self.cached_handler(self._handlers, self.cls, method)
 
     def cached_handler(self, known: dict[str, Handler], cls: Any, method: str) -> Handler:
         """Return the handler of a class, and remember it in ``known``."""
