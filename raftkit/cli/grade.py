@@ -76,7 +76,8 @@ def grade(
         bool,
         typer.Option(
             "--resume",
-            help="Continue the interrupted grading run in the --out folder.",
+            help="Use the results in the --out folder, and make only the missing runs. This continues an interrupted "
+            "grading run, and regrades after a new decision, submission or rubric.",
         ),
     ] = False,
     again: Annotated[

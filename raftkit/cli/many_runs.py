@@ -46,9 +46,8 @@ class ManyRuns:
         bool,
         typer.Option(
             "--resume",
-            help="Continue the last stress or chaos session; 'raftkit chaos' refuses a stress session. "
-            "To continue another one, give its results folder or its id as the argument. "
-            "The command 'raftkit runs' lists the ids.",
+            help="Continue the last session. For an earlier one, also give its results folder, or its id from "
+            "'raftkit runs'. stress can continue a chaos session, but chaos only its own.",
         ),
     ] = False
     dask: DaskOption = ""

@@ -26,12 +26,12 @@ RUN_OPTIONS = {
     "--isolate": "Run the implementation in an isolated process. Use this for code that you do not trust.",
     "--apart": "Keep servers from sharing memory, such as global variables. With --isolate, each server gets "
     "its own process.",
-    "--oracles": "Which checks to run. By default, raftkit checks every message against Raft's rules, and may also "
-    "check each server's state (term, vote, log) in some runs. all: check the state in every passing run. "
-    "lab: make only the checks of the course's tests; a Go lab gets the verdict of its own tester.",
+    "--oracles": "How strictly to check. lab: check only what the course's tests check. all: also check the messages and "
+    "the servers' state against Raft's rules, in every run. Default: check the messages in every run, and the state "
+    "only in some.",
     "--preempt": "Python only. Allow a thread switch after any line of code.",
-    "--no-held-calls": "Some tests delay an RPC before its arguments are serialized, to catch code that "
-    "changes the arguments meanwhile. This option turns those delays off, as grade always does.",
+    "--no-held-calls": "Copy the arguments of each RPC at once, as grade does. By default, some chaos tests wait "
+    "before they copy them, to catch code that changes them after the call has begun.",
     "--replace-persister": "Go only. Use raftkit's Persister instead of the lab's own, as grade does if it "
     "cannot use the handout's.",
     "--race": "Find data races between threads or goroutines. For Python, this also turns on --preempt.",
