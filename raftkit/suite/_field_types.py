@@ -6,7 +6,7 @@ Classes that are read from a mapping declare their fields with these sorts, and 
 import re
 import unicodedata
 from collections.abc import Iterator
-from dataclasses import MISSING, Field, dataclass, field, fields
+from dataclasses import MISSING, Field, field, fields
 from typing import Any, ClassVar, Protocol, TypeAlias
 
 import msgspec
@@ -36,6 +36,7 @@ from raftkit.suite.expressions import (
     ValueType,
     parse,
 )
+from raftkit.support.fields_only import fields_only
 
 _IDENTIFIER = re.compile(r"[A-Za-z_][A-Za-z0-9_]{0,39}", re.ASCII)
 MAX_TEXT = 500
@@ -69,7 +70,7 @@ class Saved(msgspec.Struct, frozen=True):
     place: SourceLocation
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class Spec:
     """What every field has: a sentence, and a default written as in YAML."""
 
@@ -91,7 +92,7 @@ class Spec:
         raise NotImplementedError
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class ExpressionSpec(Spec):
     """An expression of some kind."""
 
@@ -125,7 +126,7 @@ def _tree(node: YamlNode, want: ValueType, booleans: dict[str, bool]) -> Node:
     return parse(node.text, node.place)
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class SavedSpec(Spec):
     """The name of a variable."""
 
@@ -151,7 +152,7 @@ def identifier(node: YamlNode) -> str:
     return node.text
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class WordSpec(Spec):
     """One word out of a few.
 
@@ -199,7 +200,7 @@ def words(node: YamlNode, known: tuple[str, ...]) -> tuple[str, ...]:
     return read_each(node.items, lambda item: word(item, known))
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class TextSpec(Spec):
     """A field of free text."""
 
@@ -232,7 +233,7 @@ def text(node: YamlNode, most: int = MAX_TEXT) -> str:
     return node.text
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class StepsSpec(Spec):
     """A list of steps."""
 
@@ -246,7 +247,7 @@ class StepsSpec(Spec):
         return "a list of steps"
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class AssignmentsSpec(Spec):
     """Names with an expression each, in order."""
 
@@ -275,7 +276,7 @@ class AssignmentsSpec(Spec):
         return "names with their values, such as `{a: 1, b: 2}`"
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class SharedSpec(Spec):
     """The name of shared steps."""
 
@@ -292,7 +293,7 @@ class SharedSpec(Spec):
         return "the name of steps under `shared:`"
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class GroupSpec(Spec):
     """A mapping with fields of its own, or a list of such mappings."""
 
@@ -315,7 +316,7 @@ class GroupSpec(Spec):
         return f"a list of mappings with {names}" if self.many else f"a mapping with {names}"
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class Fielded:
     """Something read from a mapping: it knows its place, and declares its fields by the functions below."""
 

@@ -1,4 +1,4 @@
-"""What every step is: a frozen dataclass with declared fields, a sentence, and a way to run.
+"""What every step is: a dataclass with declared fields, a sentence, and a way to run.
 
 A running step has a context: the cluster, the variables, and its place in the test.
 """
@@ -38,6 +38,7 @@ from raftkit.suite.expressions import (
     server_of,
     show,
 )
+from raftkit.support.fields_only import fields_only
 
 Command: TypeAlias = int | str
 
@@ -325,7 +326,7 @@ class StepTrait(Flag):
     """It gives commands to a Raft, or looks for such commands. A service would not understand them."""
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class Step(Fielded):
     """One step of a test. The docstring's first paragraph is its documentation everywhere.
 
@@ -400,12 +401,11 @@ _S = TypeVar("_S", bound=type[Step])
 def step(
     name: str, *, main: str = "", beside: bool = False, traits: StepTrait = StepTrait.NONE
 ) -> Callable[[_S], _S]:
-    """Make a class a frozen dataclass, and register it as the step with this name in YAML."""
+    """Make a class a dataclass, and register it as the step with this name in YAML."""
 
     def register(cls: _S) -> _S:
         assert name not in STEPS, name
-        # Python compiles each generated method at every start of raftkit, and nothing compares or prints a step.
-        dataclass(frozen=True, kw_only=True, eq=False, repr=False)(cls)
+        fields_only(cls)
         cls.name, cls.main, cls.beside, cls.traits = name, main, beside, traits
         STEPS[name] = cls
         return cls

@@ -11,7 +11,7 @@ moment, so the server has made the most promises that rest on the result.
 
 from collections import Counter
 from collections.abc import Hashable
-from dataclasses import dataclass, field
+from dataclasses import field
 from random import Random
 from typing import ClassVar
 
@@ -24,6 +24,7 @@ from raftkit.cluster.faults._server_faults import restart_and_connect
 from raftkit.cluster.network import RpcCall
 from raftkit.model import MS, SECOND
 from raftkit.model.evidence import SaveCrash
+from raftkit.support.fields_only import fields_only
 from raftkit.trace.messages import MessageKind, kind_of
 from raftkit.worlds.messages import SaveDone
 
@@ -52,7 +53,7 @@ class _SecondAttempt(msgspec.Struct):
         return is_third_attempt or self.saves > SPARED_SAVES
 
 
-@dataclass(frozen=True, kw_only=True)
+@fields_only
 class CrashAtEachOperation(Fault):
     """Crash servers at each new place, also while they recover, and restart them. No ``servers`` means all.
 
@@ -113,7 +114,7 @@ class CrashAtEachOperation(Fault):
         return end
 
 
-@dataclass(frozen=True, kw_only=True)
+@fields_only
 class CrashAfterEachSave(CrashAtEachOperation):
     """Crash servers right after each new kind of save, and restart them.
 

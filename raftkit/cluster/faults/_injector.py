@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from random import Random
 from typing import ClassVar
 
@@ -14,6 +14,7 @@ from raftkit.cluster.network import Link
 from raftkit.model import MS
 from raftkit.model.injected_pauses import SLOWNESS
 from raftkit.simulator import random_stream
+from raftkit.support.fields_only import fields_only
 from raftkit.trace import FaultBegan, FaultBit, FaultEnded
 
 OnEffect = Callable[[str], None]
@@ -25,7 +26,7 @@ SHORTEST_NS = 1 * MS
 """How long a fault that comes again and again lasts at least, so that time goes on."""
 
 
-@dataclass(frozen=True, kw_only=True)
+@fields_only
 class Fault:
     """Something that goes wrong for a while.
 

@@ -1,6 +1,5 @@
 """What faults of messages are aimed at, by the names that suites use."""
 
-from dataclasses import dataclass
 from random import Random
 from typing import ClassVar
 
@@ -8,6 +7,7 @@ from raftkit.cluster import Cluster
 from raftkit.cluster.faults._injector import End, Fault, OnEffect
 from raftkit.cluster.network import DeliveryPlan, LinkCut, MessageFilter, MessageRule
 from raftkit.model import MS
+from raftkit.support.fields_only import fields_only
 from raftkit.trace.messages import MessageKind
 
 RPCS = {
@@ -22,7 +22,7 @@ RPCS = {
 # Each is a rule on the links, in force from the fault's beginning to its end.
 
 
-@dataclass(frozen=True, kw_only=True)
+@fields_only
 class CutLinks(Fault):
     """Cut links: a partition, a single cable, one direction of it."""
 
@@ -34,7 +34,7 @@ class CutLinks(Fault):
         return network.rules.add(LinkCut(self.links, random, bite, network.learns_after_ms))
 
 
-@dataclass(frozen=True, kw_only=True)
+@fields_only
 class _MessageFault(Fault):
     aim: MessageFilter
 
@@ -50,7 +50,7 @@ LEARNS_OF_LOSS_MS = (1, 26)
 """After how long a caller is told that its message is lost: the unreliable network's own delay."""
 
 
-@dataclass(frozen=True, kw_only=True)
+@fields_only
 class Drop(_MessageFault):
     """Lose messages; their callers are told soon, as on an unreliable network.
 
@@ -63,7 +63,7 @@ class Drop(_MessageFault):
         return "is dropped", DeliveryPlan(lost="dropped", learns_ns=random.randint(*LEARNS_OF_LOSS_MS) * MS)
 
 
-@dataclass(frozen=True, kw_only=True)
+@fields_only
 class Delay(_MessageFault):
     """Hold messages back.
 
@@ -94,7 +94,7 @@ class Delay(_MessageFault):
         return "is delayed", DeliveryPlan(learns_ns=learns_ns, delay_ns=delay_ns, why="delay")
 
 
-@dataclass(frozen=True, kw_only=True)
+@fields_only
 class Duplicate(_MessageFault):
     """Deliver requests twice; the copy arrives ``low_ns`` to ``high_ns`` after the first."""
 

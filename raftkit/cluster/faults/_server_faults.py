@@ -1,7 +1,6 @@
 """Faults of servers: crashes now or at a certain point, pauses, stalled services, wrong clocks and failing disks."""
 
 from collections.abc import Callable
-from dataclasses import dataclass
 from random import Random
 from typing import ClassVar
 
@@ -9,9 +8,10 @@ from raftkit.cluster import Cluster, CrashPoint
 from raftkit.cluster.faults._injector import End, Fault, OnEffect
 from raftkit.cluster.network import Link, SentMessage
 from raftkit.model import machine_name
+from raftkit.support.fields_only import fields_only
 
 
-@dataclass(frozen=True, kw_only=True)
+@fields_only
 class CrashServers(Fault):
     """Crash servers, and start and connect them again at the end; short ones that follow each other are a storm."""
 
@@ -52,7 +52,7 @@ since the last one. ``during_apply``: the service never takes the entry.
 """
 
 
-@dataclass(frozen=True, kw_only=True)
+@fields_only
 class CrashAtPoint(Fault):
     """Crash the first of some servers that comes to a point, the nth time that one of them does.
 
@@ -122,7 +122,7 @@ class _CrashPointWatcher:
             self._have_saved.discard(server)
 
 
-@dataclass(frozen=True, kw_only=True)
+@fields_only
 class Freeze(Fault):
     """Let processes stand still: no thread of theirs runs, their clocks move on, and all that reaches them waits.
 
@@ -163,7 +163,7 @@ class _FrozenTraffic:
         return ""
 
 
-@dataclass(frozen=True, kw_only=True)
+@fields_only
 class SkewClocks(Fault):
     """Set servers' clocks wrong; a restart does not fix them. It counts as effective at once: harm shows later.
 
@@ -194,7 +194,7 @@ MOST_SAVES = 1_000_000
 """More saves than any test has: a fault with a smaller chance never strikes."""
 
 
-@dataclass(frozen=True, kw_only=True)
+@fields_only
 class FailDisks(Fault):
     """Let saves raise OSError: nothing of them is kept, and the server knows.
 
@@ -247,7 +247,7 @@ class FailDisks(Fault):
         return good
 
 
-@dataclass(frozen=True, kw_only=True)
+@fields_only
 class FailSnapshotReads(Fault):
     """Let reads of the saved snapshot raise OSError. A server that goes down over that comes back at the end."""
 
@@ -275,7 +275,7 @@ class FailSnapshotReads(Fault):
         return end
 
 
-@dataclass(frozen=True, kw_only=True)
+@fields_only
 class StallServices(Fault):
     """Keep services from taking what their Rafts apply, as during a long write. It bites when a message waits."""
 

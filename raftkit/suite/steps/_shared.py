@@ -1,7 +1,5 @@
 """What several steps share: counts and chances, the field ``unless``, and the base of steps that inject a fault."""
 
-# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
-from dataclasses import dataclass
 from fractions import Fraction
 
 from raftkit.cluster.faults import Fault
@@ -9,6 +7,7 @@ from raftkit.oracles import FACTS
 from raftkit.suite._field_types import StepsSpec, WordSpec, declared, value
 from raftkit.suite._step import Context, Step
 from raftkit.suite.expressions import DURATION, Expression, Percentage, Range, Scope, fold
+from raftkit.support.fields_only import fields_only
 
 MAX_TIMES = 100_000
 """Rounds of one repetition; the lab's Figure 8 has 1000."""
@@ -78,7 +77,7 @@ def check_ends(left: Expression | None, right: Expression | None, n: int | None)
         raise right.place.error(f"server {ends[0][0]} has no link to itself")
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class FaultStep(Step):
     """A step that lets a fault take hold and goes on at once; it can also stand under `background:`."""
 

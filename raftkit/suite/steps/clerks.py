@@ -1,7 +1,5 @@
 """Steps for a key/value service of the user's: calls through its clerks, and the checks of what they saw."""
 
-from dataclasses import dataclass
-
 from raftkit.cluster.clerks import CallKind, Clerks
 from raftkit.suite._field_types import WordSpec, declared, value
 from raftkit.suite._step import Context, Step, step
@@ -9,12 +7,13 @@ from raftkit.suite.expressions import DURATIONS, NUMBER, SERVERS, TRUTH, Express
 from raftkit.suite.steps._shared import check_count, count_of
 from raftkit.suite.steps.checks import refuse_faults
 from raftkit.suite.steps.message_faults import ends_ns
+from raftkit.support.fields_only import fields_only
 
 MAX_KEYS = 100
 MAX_BYTES = 10_000
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class ClerkStep(Step):
     """A step that only a test with ``clerks`` can have."""
 

@@ -1,9 +1,5 @@
 """Steps that hand commands to servers, and wait for their agreement."""
 
-# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
-
-from dataclasses import dataclass
-
 import msgspec
 
 from raftkit.errors import RunFailed
@@ -29,9 +25,10 @@ from raftkit.suite.expressions import (
     words,
 )
 from raftkit.suite.steps._shared import MAX_TIMES, UNLESS, ExcusableStep, check_count, count_of
+from raftkit.support.fields_only import fields_only
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class Expected(Fielded):
     """What the answer to a command must be."""
 

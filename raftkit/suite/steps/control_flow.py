@@ -1,7 +1,6 @@
 """Steps that take one way or another."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
 from fractions import Fraction
 
 from raftkit.model import NEEDS
@@ -18,8 +17,7 @@ from raftkit.suite._field_types import (
 from raftkit.suite._step import Block, BodyStep, Context, Shared, Step, check_steps, step
 from raftkit.suite.expressions import CHANCE, TRUTH, VALUE, Expression, Percentage, Scope, Variable
 from raftkit.suite.steps._shared import share_of, steps_field
-
-# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
+from raftkit.support.fields_only import fields_only
 
 
 class _TwoWays(Step):
@@ -113,7 +111,7 @@ def check_ways(scope: Scope, ways: Sequence[tuple[Step, ...]]) -> None:
     scope.merge(*branches)
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class Option(Fielded):
     """One of the ways of ``select_tests``."""
 

@@ -1,9 +1,5 @@
 """Steps that change the members, and check which configuration servers use. Their tests have the key ``voters``."""
 
-# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
-
-from dataclasses import dataclass
-
 from raftkit.cluster.raft_group import Membership
 from raftkit.model import Configuration
 from raftkit.suite._field_types import Saved, saves, value
@@ -19,6 +15,7 @@ from raftkit.suite.expressions import (
     ValueKind,
 )
 from raftkit.suite.steps.checks import refuse_faults
+from raftkit.support.fields_only import fields_only
 
 
 class MembersStep(Step):
@@ -30,7 +27,7 @@ class MembersStep(Step):
         return context.group.membership
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class ConfigurationStep(MembersStep):
     """A step that names a configuration."""
 

@@ -1,8 +1,6 @@
 """Steps that do something to messages: drop, delay and duplicate those that they are aimed at."""
 
-# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
-
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from raftkit.cluster.faults import RPCS, Delay, Drop, Duplicate, Fault, MessageFilter, around_server, between
 from raftkit.suite._field_types import WordSpec, declared, value
@@ -20,12 +18,13 @@ from raftkit.suite.expressions import (
     Scope,
 )
 from raftkit.suite.steps._shared import FaultStep, check_ends, share_of
+from raftkit.support.fields_only import fields_only
 
 CLERK = "clerk"
 OTHER = "other"
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class AimedStep(FaultStep):
     """A fault of messages, and which they are: those that meet every condition that is given."""
 

@@ -1,13 +1,10 @@
 """Steps that hold an implementation to a budget: messages, bytes, the size of its saved state."""
 
-# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
-
-from dataclasses import dataclass
-
 from raftkit.model import seconds
 from raftkit.suite._field_types import value
 from raftkit.suite._step import Context, Step, StepTrait, step
 from raftkit.suite.expressions import NUMBER, Expression, Name, Scope
+from raftkit.support.fields_only import fields_only
 
 _ADVICE = {
     "rpcs": "send each follower at most ten heartbeats a second, and send more only for new entries or after a refusal",
@@ -15,7 +12,7 @@ _ADVICE = {
 }
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class _CheckTraffic(Step):
     """A budget of what is sent, between two bounds."""
 

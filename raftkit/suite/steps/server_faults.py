@@ -1,9 +1,5 @@
 """Steps that trouble whole servers for a while: down, standing still, with bad disks, or clocks that are wrong."""
 
-# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
-
-from dataclasses import dataclass
-
 from raftkit.cluster.faults import (
     CrashServers,
     FailDisks,
@@ -26,12 +22,13 @@ from raftkit.suite.expressions import (
     Scope,
 )
 from raftkit.suite.steps._shared import FaultStep, share_of
+from raftkit.support.fields_only import fields_only
 
 MILLION = 1_000_000
 _PARTLY = ", after a partial write"
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class OutageStep(FaultStep):
     """A fault of whole servers."""
 

@@ -1,17 +1,14 @@
 """Steps that run beside each other."""
 
-# ruff: noqa: RUF009  (value(), saves() and declared() make a dataclasses.field)
-
-from dataclasses import dataclass
-
 from raftkit.cluster import ClusterTask
 from raftkit.suite._field_types import Saved, saves, value
 from raftkit.suite._step import BodyStep, Context, Step, check_steps, step
 from raftkit.suite.expressions import NUMBER, Expression, Scope, ValueKind
 from raftkit.suite.steps._shared import MAX_TASKS, check_count, count_of, steps_field
+from raftkit.support.fields_only import fields_only
 
 
-@dataclass(frozen=True, kw_only=True, eq=False, repr=False)
+@fields_only
 class _Tasks(BodyStep):
     """Steps that run in tasks of their own."""
 
