@@ -3,7 +3,7 @@
 import pytest
 from field_runs import default_tests, raft_of, run_with_fields
 
-from raftkit.invariants.recording.records import Changed, Recording, Turn
+from raftkit.invariants.recording.records import Changed, Turn
 from raftkit.invariants.recording.replay import first_server_id
 from raftkit.model import Limits, OracleSet, Verdict, skipped_checks_of
 from raftkit.runner import RunRequest
@@ -110,8 +110,8 @@ def test_a_wrong_match_index_is_found_under_the_key_that_the_source_has(tmp_path
     ],
 )
 def test_the_keys_of_the_slots_suggest_the_first_server_id(owner, keys, first_id):
-    records = [Turn(owner, 1, 0, 0), Changed("match_index", dict.fromkeys(keys, 0), ())]
-    assert first_server_id(Recording(sources={}, sites=[], records=records), servers=3) == first_id
+    records = [(1, Turn(owner, 1, 0, 0), Changed("match_index", dict.fromkeys(keys, 0), ()))]
+    assert first_server_id(records, servers=3) == first_id
 
 
 @pytest.mark.slow

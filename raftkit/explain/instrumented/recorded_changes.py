@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
+from functools import cache
 
 from msgspec import structs
 
@@ -25,6 +26,7 @@ from raftkit.invariants.recording.field_values import (
 from raftkit.invariants.recording.history import History
 from raftkit.invariants.recording.log import LEADER, OTHER_ROLE, State
 from raftkit.invariants.recording.records import Recording, Site, Turn
+from raftkit.invariants.recording.replay import living
 from raftkit.support.text import shorten
 from raftkit.trace import Event, ServerCrashed
 
@@ -40,14 +42,17 @@ class _Collector:
     def changes(self, name: str, writes: list[FieldWrite], first: int) -> list[FieldChange]:
         """Return the changes from the write at position ``first`` on."""
         changes = []
+        numbers_of = cache(lambda stack: tuple(self._number(self.sites[site], name) for site in stack[:2]))
+        text = writes[first - 1].text if first else None
         for position, write in enumerate(writes[first:], first):
             turn = write.turn
-            before = writes[position - 1] if position else None
-            old = before.text if before and before.turn.incarnation == turn.incarnation else None
-            numbers = tuple(self._number(self.sites[site], name) for site in write.stack[:2])
+            old = text if writes[position - 1].turn.incarnation == turn.incarnation else None
+            text = write.text
+            # A deadline also says how far ahead it lay: `t=1.350s (now + 350ms)`.
+            new = f"{text} ({field_text(write.value)})" if write.ahead_ns else text
             is_after_restart = old is None and turn.incarnation != self.first_incarnations[turn.server]
             changes.append(
-                FieldChange(turn.at_ns, turn.line, old, _new_text(write), numbers, is_after_restart)
+                FieldChange(turn.at_ns, turn.line, old, new, numbers_of(write.stack), is_after_restart)
             )
         return changes
 
@@ -63,7 +68,7 @@ def changes_of(recording: Recording | None, events: Sequence[Event]) -> FieldCha
     """Return the changes that are stored with a failure."""
     if recording is None:
         return FieldChanges()
-    writes = field_writes(recording, events)
+    writes = field_writes(living(recording, events))
     return changes_in(
         recording, events, writes, list(dict.fromkeys(name for name, _ in writes))[:MOST_FIELD_NAMES]
     )
@@ -106,11 +111,6 @@ def fair_share(counts: Iterable[int]) -> int:
             return max(share, 1)
         room -= count
     return MOST_CHANGES
-
-
-def _new_text(write: FieldWrite) -> str:
-    """A deadline also says how far ahead it lay: ``t=1.350s (now + 350ms)``."""
-    return f"{write.text} ({field_text(write.value)})" if write.ahead_ns else write.text
 
 
 def states_of(history: History) -> list[ServerState]:

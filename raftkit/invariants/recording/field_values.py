@@ -1,23 +1,21 @@
 """The values that the servers' fields have had, as the implementation has them, and how people read them."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable
 from typing import NamedTuple
 
 from raftkit.invariants.recording.log import Entries
 from raftkit.invariants.recording.records import (
     Changed,
     EntriesChanged,
-    Recording,
     Scalar,
     Site,
     TimeKind,
     TimeValue,
     Turn,
 )
-from raftkit.invariants.recording.replay import living
+from raftkit.invariants.recording.replay import LivingRecord
 from raftkit.model import MS, SECOND, US, seconds
 from raftkit.support.text import shorten
-from raftkit.trace import Event
 
 LONGEST_TEXT = 160
 """Characters of a value or a name."""
@@ -51,11 +49,10 @@ class FieldWrite(NamedTuple):
         return None
 
 
-def field_writes(recording: Recording, events: Sequence[Event]) -> dict[tuple[str, int], list[FieldWrite]]:
+def field_writes(records: Iterable[LivingRecord]) -> dict[tuple[str, int], list[FieldWrite]]:
     """Return the writes of all incarnations, by path and server."""
     writes: dict[tuple[str, int], list[FieldWrite]] = {}
-    for position, turn, _ in living(recording, events):
-        record = recording.records[position]  # as it was recorded: `living` may renumber the servers
+    for position, turn, record in records:
         if isinstance(record, Changed | EntriesChanged):
             own = writes.setdefault((shorten(record.path, LONGEST_TEXT), turn.server), [])
             own.append(FieldWrite(position, turn, _value_after(record, turn, own), record.stack))

@@ -14,7 +14,13 @@ from raftkit.invariants.recording.incarnation import END, Life, Place, TraceMark
 from raftkit.invariants.recording.log import LEADER, Field, Log, State
 from raftkit.invariants.recording.program import Program
 from raftkit.invariants.recording.records import Recording, SiteKind
-from raftkit.invariants.recording.replay import find_layout, living, read_lives
+from raftkit.invariants.recording.replay import (
+    find_layout,
+    first_server_id,
+    living,
+    numbered_from_zero,
+    read_lives,
+)
 from raftkit.model import Quorum
 from raftkit.trace import Restored, RpcReplied, ServerCreated, SnapshotTaken
 from raftkit.trace.calls import Call, PaperCall, SentEntry
@@ -67,13 +73,15 @@ class History:
     def __init__(self, recording: Recording, trace: RunHistory) -> None:
         self.recording, self.trace, self.events = recording, trace, trace.events
         self.program = Program(recording)
-        self._living = list(living(recording, self.events))
-        calls = {call.request.call: call for call in self.trace.calls if isinstance(call, PaperCall)}
-        self.layout = find_layout(recording, self._living, self.events, calls, trace.reader.elections.names)
-        self.name, self.snapshots = self.layout.name, self.layout.snapshots
-        self.lives = read_lives(recording, self._living, self.events, calls, self.layout)
-        fold_late_starts(self.lives)
         self.quorum = Quorum(tuple(sorted({each.server for each in self.trace.all(ServerCreated)})))
+        self._living = living(recording, self.events)
+        first_id = first_server_id(self._living, self.quorum.size)
+        records = numbered_from_zero(self._living, first_id, self.quorum.size)
+        calls = {call.request.call: call for call in self.trace.calls if isinstance(call, PaperCall)}
+        self.layout = find_layout(recording, records, self.events, calls, trace.reader.elections.names)
+        self.name, self.snapshots = self.layout.name, self.layout.snapshots
+        self.lives = read_lives(recording, records, self.events, calls, self.layout, first_id)
+        fold_late_starts(self.lives)
         self.changes = _merged(life.changes for life in self.lives)
         self.received = _merged(life.received for life in self.lives)
         self.emitted = _merged(life.emitted for life in self.lives)
@@ -195,7 +203,7 @@ class History:
     @cached_property
     def _field_writes(self) -> dict[tuple[int, int], dict[str, list[FieldWrite]]]:
         by_life: dict[tuple[int, int], dict[str, list[FieldWrite]]] = defaultdict(dict)
-        for (path, server), writes in field_writes(self.recording, self.events).items():
+        for (path, server), writes in field_writes(self._living).items():
             for write in writes:
                 by_life[server, write.turn.incarnation].setdefault(path, []).append(write)
         return by_life
@@ -206,12 +214,18 @@ class History:
 
     def replies(self, *kinds: MessageKind) -> Iterator[Reply]:
         """Yield the readable replies that servers give to these kinds of requests."""
+        return (reply for reply in self._replies if reply.call.kind in kinds)
+
+    @cached_property
+    def _replies(self) -> list[Reply]:
+        replies = []
         for place in self.emitted:
             event, call = place.event, place.call
-            if type(event) is not RpcReplied or call is None or call.kind not in kinds or not place.request:
+            if type(event) is not RpcReplied or call is None or not place.request:
                 continue
             if (is_yes := call.accepts(event.reply)) is not None:
-                yield Reply(place, place.request, call, event.reply, is_yes)
+                replies.append(Reply(place, place.request, call, event.reply, is_yes))
+        return replies
 
     def answers(self, *kinds: MessageKind) -> Iterator[tuple[TraceMark, PaperCall]]:
         """Yield the replies that servers get to these kinds of requests, while they are still in their terms."""
@@ -222,9 +236,16 @@ class History:
     def records_of(self, life: Life | None, kind: type[R]) -> Iterator[tuple[Place, R]]:
         """Yield the records of a type, of one life or of all, each with its place."""
         lives = {(each.server, each.incarnation): each for each in self.lives}
-        for position, turn, record in self._living:
-            if type(record) is kind and life in (None, own := lives[turn.server, turn.incarnation]):
+        for position, turn, record in self._records_by_type[kind]:
+            if life in (None, own := lives[turn.server, turn.incarnation]):
                 yield Place(own, turn.thread, position, turn.at_ns, turn.line, ()), record
+
+    @cached_property
+    def _records_by_type(self) -> dict[type, list[Any]]:
+        by_type = defaultdict(list)
+        for living_record in self._living:
+            by_type[type(living_record[2])].append(living_record)
+        return by_type
 
     def life_of(self, server: int, position: int) -> Life | None:
         """Return the last incarnation of a server that has begun by a position."""

@@ -56,27 +56,24 @@ ONE_UPDATE_NS = 5 * MS
 LivingRecord = tuple[int, Turn, Record]
 
 
-def living(recording: Recording, events: Sequence[Event]) -> Iterator[LivingRecord]:
-    """Yield position, turn and record, except for statements and for what a server does after its crash."""
+def living(recording: Recording, events: Sequence[Event]) -> list[LivingRecord]:
+    """Return position, turn and record, except for statements and for what a server does after its crash."""
     crash_lines = {
         (event.server, event.incarnation): line
         for line, event in enumerate(events, 1)
         if type(event) is ServerCrashed
     }
     turn = None
-    servers = _servers(events)
-    first_id = first_server_id(recording, servers)
+    records: list[LivingRecord] = []
     for position, record in enumerate(recording.records):
         if type(record) is Ran:
             continue
         if type(record) is Turn:
             is_alive = record.line < crash_lines.get((record.server, record.incarnation), len(events) + 1)
             turn = record if is_alive else None
-        if turn is None:
-            continue
-        if first_id and type(record) is Changed:
-            record = numbered_from_zero(record, first_id, servers)
-        yield position, turn, record
+        if turn is not None:
+            records.append((position, turn, record))
+    return records
 
 
 def _servers(events: Sequence[Event]) -> int:
@@ -116,7 +113,7 @@ def find_layout(
     if begins_at_zero:
         samples = [_with_index_of_log(each) for each in samples]
         snapshots = snapshots if type(snapshots) is range else {index - 1 for index in snapshots}
-    roles = _role_constants(recording)
+    roles = _role_constants(recording.sites, records)
     return FieldReading(
         samples,
         shapes,
@@ -193,13 +190,13 @@ def _has_no_op(append: AppendRequest) -> bool:
     return (append.term, None) in zip(append.terms, append.commands, strict=True)
 
 
-def _role_constants(recording: Recording) -> dict[object, str]:
+def _role_constants(sites: Sequence[Site], records: Sequence[LivingRecord]) -> dict[object, str]:
     """Return the role that each number stands for, going by statements such as ``self.state = LEADER``."""
     constants: dict[object, str] = {}
-    for record in recording.records:
+    for _, _, record in records:
         if type(record) is Changed and type(record.value) is int and record.stack:
             field_name = record.path.rpartition(".")[2]
-            if role := _role_assigned(recording.sites[record.stack[0]], field_name):
+            if role := _role_assigned(sites[record.stack[0]], field_name):
                 constants[record.value] = role
     return constants
 
@@ -288,6 +285,7 @@ def read_lives(
     events: Sequence[Event],
     calls: Mapping[int, PaperCall],
     layout: FieldReading,
+    first_id: int,
 ) -> list[Life]:
     """Return the incarnations of all servers, in the order in which they began."""
     unfinished = _unfinished(recording, records, events, layout)
@@ -295,7 +293,6 @@ def read_lives(
     crashes_ns = {
         (each.server, each.incarnation): each.at_ns for each in events if type(each) is ServerCrashed
     }
-    first_id = first_server_id(recording, servers)
     readers: dict[tuple[int, int], _LifeReader] = {}
     for position, turn, record in records:
         key = turn.server, turn.incarnation
@@ -398,26 +395,29 @@ def _sites_between(sites: Sequence[Site], write: tuple[int, ...], save: tuple[in
 # This is only the likeliest reading. ``field_validation.py`` decides whether the run confirms it.
 
 
-def first_server_id(recording: Recording, servers: int) -> int:
+def first_server_id(records: Sequence[LivingRecord], servers: int) -> int:
     """Return the key of the slot for S0: 0, or 1 in a Raft that counts from 1, or the first of its ports."""
     keys: list[int] = []
-    owner = server = 0
-    for record in recording.records:
-        if type(record) is Turn:
-            server = record.server
-        elif type(record) is Changed and isinstance(record.value, dict):
+    owner = 0
+    for _, turn, record in records:
+        if type(record) is Changed and isinstance(record.value, dict):
             is_fuller = len(record.value) > len(keys)  # a dict may get its slots one by one
             if is_fuller and is_named(Field.MATCH, record.path):
-                keys, owner = list(record.value), server
+                keys, owner = list(record.value), turn.server
     if len(keys) not in (servers - 1, servers) or not keys:
         return 0
     lacks_first_slot = len(keys) < servers and owner == 0  # S0 has no slot for itself
     return max(min(keys) - lacks_first_slot, 0)
 
 
-def numbered_from_zero(record: Changed, first_id: int, servers: int) -> Changed:
-    """Return a record whose keys are raftkit's numbers, if they all name servers."""
-    value = record.value
-    if not isinstance(value, dict) or not all(0 <= key - first_id < servers for key in value):
-        return record
-    return Changed(record.path, {key - first_id: slot for key, slot in value.items()}, record.stack)
+def numbered_from_zero(records: list[LivingRecord], first_id: int, servers: int) -> list[LivingRecord]:
+    """Return the records with raftkit's numbers as the keys of each map whose keys all name servers."""
+
+    def numbered(record: Record) -> Record:
+        if type(record) is not Changed or not isinstance(record.value, dict):
+            return record
+        slots = {key - first_id: slot for key, slot in record.value.items()}
+        are_servers = all(0 <= key < servers for key in slots)
+        return Changed(record.path, slots, record.stack) if are_servers else record
+
+    return [(at, turn, numbered(record)) for at, turn, record in records] if first_id else records

@@ -10,6 +10,7 @@ from watching import edited, go_lab, watch
 
 from raftkit.explain.instrumented.facts import field_facts
 from raftkit.invariants.recording.field_values import field_text, field_writes
+from raftkit.invariants.recording.replay import living
 from raftkit.model import Failure, FieldFact
 
 pytestmark = pytest.mark.slow
@@ -167,7 +168,7 @@ def test_go_timers_change_by_statements_and_not_by_firing(tmp_path: Path) -> Non
     struct, ticker = "type Raft struct {", "func (rf *Raft) ticker() {"
     members = "\nalarm *time.Timer; pulse *time.Ticker; pause time.Duration; share float64"
     run = watch(go_lab(tmp_path, (struct, struct + members), (ticker, ticker + steps)), ELECTION, tmp_path)
-    writes = field_writes(run.recording, run.events)
+    writes = field_writes(living(run.recording, run.events))
     expected = {
         "alarm": ["now + 1s", "stopped", "now + 1.5ms"],
         "pulse": ["now + 1ms"],

@@ -72,12 +72,13 @@ class ServiceRun:
 
     def __init__(self, recording: Recording, history: RunHistory) -> None:
         self.recording, self.history = recording, history
-        self.writes = field_writes(recording, history.events)
+        records = living(recording, history.events)
+        self.writes = field_writes(records)
         self.commands: list[Job] = []
         self.handlers: dict[int, Job] = {}
         self._writers: dict[int, Job] = {}
         current: dict[tuple[int, int, int], Job] = {}
-        for position, turn, record in living(recording, history.events):
+        for position, turn, record in records:
             thread = turn.server, turn.incarnation, turn.thread
             if type(record) is PathRead and (job := current.get(thread)):
                 job.reads.setdefault(sys.intern(record.path), position)
