@@ -5,9 +5,11 @@ Objects are read through their dictionaries and slots. No property, comparison o
 
 from collections import deque
 from collections.abc import Callable, Collection, Sequence
+from contextlib import suppress
 from datetime import datetime, timedelta
 from enum import Enum
 from functools import lru_cache
+from itertools import islice
 from operator import attrgetter, is_, itemgetter
 from types import MemberDescriptorType, SimpleNamespace
 from typing import Any
@@ -15,6 +17,7 @@ from typing import Any
 from raftkit.invariants.recording.records import Changed, EntriesChanged, TimeKind, TimeValue
 from raftkit.model import SECOND
 from raftkit.support.own_errors import observer
+from raftkit.worlds.python._handles import LocalPeer
 from raftkit.worlds.python._tracebacks import presentable
 
 DEEPEST = 4
@@ -33,6 +36,8 @@ UNRECORDED: Any = object()
 """Stands for a value that is no scalar."""
 _NUMBERS = frozenset({int, bool})
 _SEQUENCES = (list, tuple, deque)
+_INERT = frozenset({int, bool, float, str, type(None), LocalPeer})
+"""Objects of these types have no recorded fields, and no code of the implementation notices when they are freed."""
 
 
 def scalar(value: Any) -> Any:
@@ -155,7 +160,7 @@ class _Field:
         settled: The value, if it cannot change without being replaced.
         terms: If it is a log.
         outline: Of a long log: its length and last element. While they stay, most statements cannot have changed it.
-        elements: Of a short container that is a log, or whose elements are numbers or strings. Most of a scan would
+        elements: Of a short container that is a log, or whose elements are inert. Most of a scan would
             otherwise go into reading such lists again.
     """
 
@@ -245,7 +250,7 @@ class FieldScanner:
     def _remember_elements(self, field: _Field, container: Any) -> None:
         elements = [*_elements(container)]
         # Other objects must not be kept alive: asyncio reports the exception of a task only when the task is freed.
-        if field.terms is not None or {*map(type, elements)} <= {int, bool, float, str, type(None)}:
+        if field.terms is not None or _INERT.issuperset(map(type, elements)):
             field.container, field.elements = container, elements
 
     def _add_child(self, parent: _Field, name: Any) -> _Field | None:
@@ -401,14 +406,12 @@ class FieldScanner:
 
     def _column(self, entries: Sequence[Any], key: Any) -> list[int] | None:
         """Return one field of all entries, if it holds numbers. The first entry is often a placeholder."""
-        first, rest = self._fields_of(entries[0]).get(key), entries[1:]
-        kinds = set(map(type, rest))
+        first = self._fields_of(entries[0]).get(key)
+        kinds = set(map(type, islice(entries, 1, None)))
         if len(kinds) == 1 and (getter := self._layout(*kinds).getter(key)) is not None:
-            try:
-                return _integers([first, *map(getter, rest)])
-            except (AttributeError, LookupError):
-                pass
-        return _integers([first, *(self._fields_of(each).get(key) for each in rest)])
+            with suppress(AttributeError, LookupError):
+                return _integers([first, *map(getter, islice(entries, 1, None))])
+        return _integers([first, *(self._fields_of(each).get(key) for each in entries[1:])])
 
     def _note_terms(self, field: _Field, terms: list[int], first_index: int | None) -> None:
         old = field.terms
@@ -459,8 +462,7 @@ def _integers(values: list[Any]) -> list[int] | None:
     """Return the values if all are integers. A first one that is None counts as 0."""
     if values[0] is None:
         values[0] = 0
-    return (
-        values
-        if set(map(type, values)) == {int} and -LARGEST <= min(values) <= max(values) < LARGEST
-        else None
-    )
+    if set(map(type, values)) != {int}:
+        return None
+    distinct = set(values)  # a long log has few terms
+    return values if -LARGEST <= min(distinct) <= max(distinct) < LARGEST else None

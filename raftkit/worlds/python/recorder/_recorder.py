@@ -53,7 +53,17 @@ NO_THREAD = -1
 LONGEST_TUPLE = 4
 """Elements of a tuple of scalars that is recorded as its text."""
 LONGEST_ERROR = 200
+_PLAIN = frozenset({int, bool, float, type(None)})
 _encode = msgspec.msgpack.Encoder().encode
+
+
+@observer
+def _operand(value: Any) -> Any:
+    """Like ``scalar``; a short tuple of scalars is its text."""
+    if type(value) is not tuple or len(value) > LONGEST_TUPLE:
+        return scalar(value)
+    elements = tuple(map(scalar, value))
+    return UNRECORDED if UNRECORDED in elements else str(elements)
 
 
 class RecordedCall:
@@ -82,16 +92,12 @@ class RecordedCall:
         self.last_site = NO_SITE
         self.has_ended = False
 
-    @observer
     def note(self, text: str, value: Any) -> Any:
         """An operand has been evaluated, or a variable assigned. Returns the value."""
-        shown = scalar(value)
+        # Most values are numbers. Reading these cannot fail, so it does without the cost of an observer.
+        shown = scalar(value) if type(value) in _PLAIN else _operand(value)
         if shown is not UNRECORDED:
             self._values[text] = shown
-        elif type(value) is tuple and len(value) <= LONGEST_TUPLE:
-            elements = tuple(map(scalar, value))
-            if UNRECORDED not in elements:
-                self._values[text] = str(elements)
         return value
 
     def ran(self, site: int, outcome: bool | None = None) -> None:

@@ -19,7 +19,7 @@ from raftkit.simulator import compile_source
 from raftkit.support.paths import is_implementation_file, is_library_file
 from raftkit.support.processes.own_work import own_work
 from raftkit.worlds.messages import SourceLoaded
-from raftkit.worlds.python.recorder._hooks import Hooks, ServiceHooks, compile_recorded
+from raftkit.worlds.python.recorder._hooks import ENTER, Hooks, ServiceHooks, compile_recorded
 from raftkit.worlds.python.recorder._sites import Definitions, SourceStatement, find_statements
 
 _NO_FUNCTIONS = frozenset({"<module>", "<listcomp>", "<setcomp>", "<dictcomp>", "<genexpr>"})
@@ -99,11 +99,13 @@ class SourceCompiler:
         """Return the frames of the implementation's functions, from this one outwards."""
         frames, files = [], self._files
         while frame is not None:
-            code = frame.f_code
-            if code.co_filename in files and code.co_name not in _NO_FUNCTIONS:
-                frames.append(frame)
-            elif self._is_app and code.co_name == "_run_once":
-                break  # the function that has started the event loop is no caller of a task
+            # Reading `f_code` calls the audit hook. So most frames, those of raftkit, are skipped before that.
+            if self._is_app or ENTER in frame.f_builtins:
+                code = frame.f_code
+                if code.co_filename in files and code.co_name not in _NO_FUNCTIONS:
+                    frames.append(frame)
+                elif self._is_app and code.co_name == "_run_once":
+                    break  # the function that has started the event loop is no caller of a task
             frame = frame.f_back
         return frames
 
