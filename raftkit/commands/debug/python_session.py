@@ -65,7 +65,8 @@ def _reported_stop(replay: ReplayPlan, searches: list[StopSearch], missed_saves:
             "This is shortly before the run hung or died.", PDB_COMMANDS, is_reported_run=not replay.changes
         )
         return Breakpoints(at_ns=before.at_ns, server=before.server)
-    line = LineStop(searches[0].file, searches[0].line) if searches[0].file else None
+    first = searches[0]
+    line = LineStop(first.file, first.line, sought=Visit(first.at_ns, first.server)) if first.file else None
     counter = TimeDebugger(Breakpoints(line=line), is_dry_run=True)
     result = _run_under(counter, replay.request, missed_saves)
     if result is not None and _lacks_last_checks(result, replay):

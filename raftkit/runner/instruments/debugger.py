@@ -9,6 +9,7 @@ import re
 import sys
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from pathlib import Path
 from types import FrameType
 from typing import IO, Any, cast
@@ -112,7 +113,7 @@ class DebuggedServers:
         """The time of the world that is running; no other world is ahead of it."""
         return max(world.kernel.now_ns for world in self._worlds()) // self._clock_factor
 
-    @property
+    @cached_property
     def roots(self) -> tuple[str, ...]:
         """The implementation's own folders."""
         return tuple(str(Path(root).resolve()) for root in self._worlds()[0].location.roots)
@@ -216,9 +217,12 @@ class TimeDebugger:
 
     def _on_visit(self, frame: FrameType) -> None:
         assert self._world is not None
-        self.visits.append(Visit(self._world.now_ns, self._running_server))
-        if self._breaks.line is not None and len(self.visits) == self._breaks.line.visit and self._may_stop:
+        visit, line = Visit(self._world.now_ns, self._running_server), self._breaks.line
+        self.visits.append(visit)
+        if line is not None and len(self.visits) == line.visit and self._may_stop:
             self._stop_at_line(frame, f"S{self._running_server} is about to run this line")
+        elif line is not None and line.sought and visit.follows(line.sought):
+            sys.settrace(None)  # tracing makes a run several times as slow
 
     def _stop_at_line(self, frame: FrameType, why: str) -> None:
         session = self._session(why)
