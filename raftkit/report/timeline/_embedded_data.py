@@ -8,7 +8,7 @@ import json
 import re
 import sys
 import zlib
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -40,8 +40,6 @@ from raftkit.trace.servers import Servers, ShownRole, ShownState
 # It is checked line by line, compressed, and encoded in characters that are safe in HTML.
 
 
-_BASE64_CHUNK = 3 * 16 * 1024
-"""Bytes encoded at a time; a multiple of three, so that the pieces can be joined."""
 GZIP = 31
 """zlib's code for a gzip header, which browsers ask for; zlib writes no date into it."""
 _EXACT = 2**53
@@ -49,40 +47,24 @@ _EXACT = 2**53
 _LONG_NUMBER = re.compile(rb"[:\[,]-?\d{16}")
 
 
-def packed(trace: Path) -> Iterator[bytes]:
-    """Yield the trace as base64 of gzip, piece by piece.
+def read_and_pack(trace: Path) -> tuple[list[Event], str]:
+    """Return the events of a trace, and their lines as base64 of gzip.
 
     Raises:
         TraceError: It is missing, empty, damaged, or written by a newer raftkit.
     """
-    gzip = zlib.compressobj(6, zlib.DEFLATED, GZIP)
-    waiting = bytearray()
-    for line in _checked(trace):
-        waiting += gzip.compress(line)
-        if len(waiting) >= _BASE64_CHUNK:
-            yield base64.b64encode(waiting[:_BASE64_CHUNK])
-            del waiting[:_BASE64_CHUNK]
-    waiting += gzip.flush()
-    yield base64.b64encode(waiting)
-
-
-def _checked(trace: Path) -> Iterator[bytes]:
-    """Yield the lines, each an event."""
     reader = TraceReader(str(trace))
-    is_first = True
+    events, text = [], bytearray()
     with open_lines(trace) as lines:
         for line in lines:
-            event = reader.event(line)
-            if event is None:
-                continue
-            if is_first and type(event) is not TestBegan:
-                raise TraceError(
-                    "the beginning is missing: a trace must start with test_began", file=str(trace)
-                )
-            is_first = False
-            yield (_exact(line) if _LONG_NUMBER.search(line) else line.rstrip(b"\r\n")) + b"\n"
-    if is_first:
+            if (event := reader.event(line)) is not None:
+                events.append(event)
+                text += (_exact(line) if _LONG_NUMBER.search(line) else line.rstrip(b"\r\n")) + b"\n"
+    if not events:
         raise TraceError("the file is empty: no test has written to it", file=str(trace))
+    if type(events[0]) is not TestBegan:
+        raise TraceError("the beginning is missing: a trace must start with test_began", file=str(trace))
+    return events, _pack(text)
 
 
 def _exact(line: bytes) -> bytes:

@@ -29,18 +29,18 @@ from raftkit.report.failure.short_failure import NO_CAUSE, cause_of, lacks_cause
 from raftkit.report.failure.source_listing import code_place, listing
 from raftkit.report.other_simulator import repeat_lines
 from raftkit.report.timeline._embedded_data import (
-    packed,
     packed_fields,
     packed_past,
     packed_reading,
     packed_states,
+    read_and_pack,
 )
 from raftkit.stored.failure import read_failure, upgrade_failure
 from raftkit.stored.recipe import upgrade_command, upgrade_recipe
 from raftkit.support.explaining_limits import is_too_long
 from raftkit.support.output_files import TIMELINE, OutputFile
 from raftkit.support.text import cut_lines, sanitize_line
-from raftkit.trace import TestBegan, TraceError, read_trace
+from raftkit.trace import TraceError
 
 _SHOWN = ("id", "part", "title", "verdict", "reason", "seed", "drawn", "repeat", "warnings", "failure")
 """What the page needs of a result. Wall times stay out: one seed gives one page, byte for byte."""
@@ -67,23 +67,27 @@ def write_report(trace: Path, result: Mapping[str, Any] | Path | None, out: Path
             "steps": msgspec.to_builtins(steps(decided)),
             "note": note,
         }
-    events = list(read_trace(trace))
-    if (
-        events and type(events[0]) is TestBegan and "id" in shown
-    ):  # the result has the name of the lab's edition
+    events, packed_trace = read_and_pack(trace)
+    if "id" in shown:  # the result has the name of the lab's edition
         events[0] = msgspec.structs.replace(events[0], test=shown["id"])
-    head, tail = _around_the_trace(
-        shown,
-        packed_past(events, shown),
-        packed_states(trace, events),
-        packed_reading(events),
-        packed_fields(trace, events),
-    )
+    template, style, script = _sources()
+    parts = {
+        "style": style,
+        "style_hash": policy_hash(style),
+        "script": script,
+        "script_hash": policy_hash(script),
+        "title": html.escape(sanitize_line(f"{shown.get('id', 'trace')} {shown.get('verdict', '')}")),
+        "result": _in_script(shown),
+        "past": packed_past(events, shown),
+        "states": packed_states(trace, events),
+        "reading": packed_reading(events),
+        "fields": packed_fields(trace, events),
+        "trace": packed_trace,
+    }
+    # In one pass, so that nothing that comes from outside can pass for a mark of the template.
+    page = re.sub(r"\{\{(\w+)\}\}", lambda mark: parts[mark[1]], template)
     with OutputFile(out, TIMELINE).open() as file:
-        file.write(head.encode())
-        for piece in packed(trace):
-            file.write(piece)
-        file.write(tail.encode())
+        file.write(page.encode())
 
 
 def _shown(result: Mapping[str, Any] | Path | None) -> dict[str, Any]:
@@ -184,25 +188,6 @@ def _other_mistakes(known: Failure) -> dict[str, Any]:
     return {
         name: value for name, value in (("findings", findings), ("also_seen", other_steps(known))) if value
     }
-
-
-def _around_the_trace(
-    shown: Mapping[str, Any], past: str, states: str, reading: str, fields: str
-) -> tuple[str, str]:
-    """Return the page before the trace and behind it."""
-    template, style, script = _sources()
-    page = template.replace("{{style_hash}}", policy_hash(style)).replace(
-        "{{script_hash}}", policy_hash(script)
-    )
-    page = page.replace("{{style}}", style).replace("{{script}}", script)
-    # Cut first, filled then: nothing that comes from outside can pass for a mark of the template.
-    head, rest = page.split("{{title}}")
-    middle, rest = rest.split("{{result}}")
-    before, rest = rest.split("{{past}}")
-    between, rest = rest.split("{{states}}")
-    behind, tail = rest.replace("{{reading}}", reading).replace("{{fields}}", fields).split("{{trace}}")
-    title = html.escape(sanitize_line(f"{shown.get('id', 'trace')} {shown.get('verdict', '')}"))
-    return f"{head}{title}{middle}{_in_script(shown)}{before}{past}{between}{states}{behind}", tail
 
 
 def _in_script(value: Any) -> str:
