@@ -72,7 +72,9 @@ class Execution:
 
     def after(self, position: int, thread: int | None, until_ns: int) -> Iterator[Statement]:
         """Yield the statements of one thread, or of all, that end after a position and by a time."""
-        for start, turn in islice(self.life.turns, max(self._turn_at(position), 0), None):
+        turns = self.life.turns
+        for at in range(max(self._turn_at(position), 0), len(turns)):
+            start, turn = turns[at]
             if turn.at_ns > until_ns:
                 return
             if thread in (None, turn.thread):

@@ -410,7 +410,7 @@ def fold_late_starts(lives: list[Life]) -> None:
             elif life.first_output is None:
                 silent.append((life, state))
         if save := life.last_save:
-            saved[life.server] = save.state
+            saved[life.server] = life.state_at(save.position)
     for life, state in silent if starts_late else ():  # they have ended before that thread ran
         life.first, life.changes = state, []
 

@@ -34,6 +34,7 @@ class Place:
     at_ns: int
     line: int
     stack: tuple[int, ...]
+    _state: State | None = field(default=None, init=False, repr=False)
 
     @property
     def server(self) -> int:
@@ -49,8 +50,13 @@ class Place:
 
     @property
     def state(self) -> State:
-        """The server's variables once this step is complete."""
-        return self.life.state_at(self.position)
+        """The server's variables once this step is complete.
+
+        Each rule asks for them, so they are kept. Whoever still changes the life must use ``Life.state_at``.
+        """
+        if self._state is None:
+            self._state = self.life.state_at(self.position)
+        return self._state
 
     def shows(self, *kinds: type[Event]) -> bool:
         """Whether the server gets or causes an event of one of these types here."""
