@@ -159,9 +159,9 @@ class _Field:
     Attributes:
         settled: The value, if it cannot change without being replaced.
         terms: If it is a log.
+        container: The value, if one of the next two is known. Most of a scan would go into reading it again.
         outline: Of a long log: its length and last element. While they stay, most statements cannot have changed it.
-        elements: Of a short container that is a log, or whose elements are inert. Most of a scan would
-            otherwise go into reading such lists again.
+        elements: Of a short container that is a log, or whose elements are inert.
     """
 
     __slots__ = (
@@ -242,10 +242,21 @@ class FieldScanner:
 
     def _is_unchanged(self, field: _Field) -> bool:
         """Whether a container has the very objects of the last scan, and the statement cannot have changed those."""
+        if field.outline:
+            is_written = self._written is None or field.name in self._written
+            return not is_written and self._outline(field.container) == field.outline
         if field.terms is not None and self._may_change_entries:
             return False
         now = _elements(field.container)
         return len(now) == len(field.elements) and all(map(is_, now, field.elements))
+
+    def _outline(self, log: Any) -> tuple[int, ...]:
+        """Return the length of a log and the address of its last entry; nothing if it is short."""
+        base = self._layout(type(log)).container
+        if (size := base.__len__(log)) <= MOST_ELEMENTS:
+            return ()
+        last = next(reversed(dict.values(log))) if base is dict else base.__getitem__(log, -1)
+        return size, id(last)
 
     def _remember_elements(self, field: _Field, container: Any) -> None:
         elements = [*_elements(container)]
@@ -263,7 +274,7 @@ class FieldScanner:
 
     def _visit(self, field: _Field, value: Any) -> None:
         kind = type(value)
-        field.container, field.elements = UNRECORDED, []
+        field.container, field.elements, field.outline = UNRECORDED, [], ()
         if kind is _Column:
             self._note_terms(field, *value.content)
             return
@@ -278,10 +289,10 @@ class FieldScanner:
             shown = kind.__name__ if layout.container is None else self._read(field, value, layout, children)
             if layout.has_fields:
                 children.update(layout.fields(value))
-        if shown is _UNREAD:
-            return
         if shown is not _IS_LOG:
             self._note(field, shown)
+        elif not layout.has_fields and (outline := self._outline(value)):
+            field.container, field.outline = value, outline
         if kind is layout.container and len(value) <= MOST_ELEMENTS:
             self._remember_elements(field, value)
         if children or field.children:
@@ -293,7 +304,6 @@ class FieldScanner:
         if field.terms is not None:
             self._note_terms(field, [], None)
             field.terms = None
-        field.outline = ()
         if shown is UNRECORDED:
             if field.recorded is UNRECORDED:
                 return
@@ -312,6 +322,9 @@ class FieldScanner:
             if field.terms is None and not any(child.terms is not None for child in field.children.values()):
                 return {}
             return self._read_log(field, [], None, children)
+        if base in (set, frozenset):
+            is_small = size <= MOST_ELEMENTS and set(map(type, base.__iter__(value))) == {int}
+            return _numbers(sorted(base.__iter__(value)), [True] * size) if is_small else UNRECORDED
         if base is dict:
             key_kinds = set(map(type, dict.keys(value)))
             if key_kinds == {str} and size <= MOST_FIELDS:
@@ -323,21 +336,12 @@ class FieldScanner:
         else:
             keys = range(size)
             elements = value if type(value) is list else list(base.__iter__(value))
-        if base not in (dict, *_SEQUENCES):
-            is_small = size <= MOST_ELEMENTS and set(map(type, elements)) == {int}
-            return _numbers(sorted(elements), [True] * size) if is_small else UNRECORDED
         last = elements[-1]
         if type(last) in _NUMBERS and "term" not in field.name.lower():
             return _numbers(keys, elements) if size <= MOST_ELEMENTS else UNRECORDED
-        if keys[-1] - keys[0] == size - 1:
-            outline = (id(value), size, id(last)) if size > MOST_ELEMENTS else ()
-            is_written = self._written is None or field.name in self._written
-            if outline and outline == field.outline and not is_written and not layout.has_fields:
-                return _UNREAD
-            field.outline = outline
-            if self._read_log(field, elements, keys[0] if base is dict else None, children) is _IS_LOG:
-                return _IS_LOG
-            field.outline = ()
+        has_no_gap, first_index = keys[-1] - keys[0] == size - 1, keys[0] if base is dict else None
+        if has_no_gap and self._read_log(field, elements, first_index, children) is _IS_LOG:
+            return _IS_LOG
         if size > MOST_ELEMENTS:
             return UNRECORDED
         return self._read_by_peer(keys, elements, children)
@@ -356,7 +360,6 @@ class FieldScanner:
     ) -> Any:
         """Note the terms of the entries, and return ``_IS_LOG``; or return ``UNRECORDED``, if they have no terms."""
         if not entries:
-            field.outline = ()
             if field.terms is not None:
                 self._note_terms(field, [], None)
             children.update(
@@ -429,8 +432,6 @@ class FieldScanner:
 
 _IS_LOG: Any = object()
 """Stands for a container whose changes have been noted as those of entries."""
-_UNREAD: Any = object()
-"""Stands for a long log that the statement cannot have changed."""
 
 
 class _Column:
