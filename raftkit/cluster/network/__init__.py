@@ -16,7 +16,7 @@ from raftkit.cluster.network._message_faults import (
     SentMessage,
     Weather,
 )
-from raftkit.cluster.network._name_translation import Learned, NameTranslator
+from raftkit.cluster.network._name_translation import Learned, NameTranslator, RequestDecoder
 from raftkit.cluster.network._network import Network, RpcCall
 from raftkit.cluster.network._tcp import TcpNetwork
 
@@ -30,6 +30,7 @@ __all__ = [
     "MessageRule",
     "NameTranslator",
     "Network",
+    "RequestDecoder",
     "RpcCall",
     "SentMessage",
     "TcpNetwork",

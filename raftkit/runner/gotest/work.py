@@ -19,10 +19,10 @@ EVENTS_A_SECOND = 200
 """Most labs have goroutines that wake up every few milliseconds, whether or not anything happens."""
 TAPS_FACTOR = 2
 """A program with taps is this much slower."""
-MESSAGES_FACTOR = 6
-FIELDS_FACTOR = 18
+MESSAGES_FACTOR = 3
+FIELDS_FACTOR = 15
 """Each event of a checked run counts so many times: if only its messages are read, and with the fields."""
-CHECKED_BYTES_AN_EVENT = 40
+CHECKED_BYTES_AN_EVENT = 150
 """The oracles compare each entry of each request."""
 
 

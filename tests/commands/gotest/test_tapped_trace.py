@@ -1,6 +1,8 @@
 """The trace of a course's test says what its calls returned, and the oracles judge only what it can know."""
 
+import gc
 import re
+from unittest.mock import Mock
 
 import msgspec
 import pytest
@@ -266,6 +268,26 @@ def test_taps_that_cannot_be_read_are_neither_clean_nor_a_finding(tmp_path, writ
     reader = TapReader(Package(tmp_path, tmp_path, "raft"), RunMode(), Limits())
     check = check_rules(reader, ended, lambda **_: [], seeks_stall=True)
     assert (check.broken_rule, check.stall, bool(check.blind_spot)) == (None, "", True)
+
+
+@pytest.mark.parametrize("was_collecting", [False, True])
+def test_no_garbage_is_collected_during_a_check(request, was_collecting):
+    request.addfinalizer(gc.enable if gc.isenabled() else gc.disable)
+    (gc.enable if was_collecting else gc.disable)()
+    during = []
+    reader = Mock(read_checked=lambda *_: during.append(gc.isenabled()) or tapped())
+    check_rules(reader, Mock(), Mock(), seeks_stall=False)
+    assert (during, gc.isenabled()) == ([False], was_collecting)
+
+
+def test_the_entries_that_a_leader_sends_again_are_decoded_once():
+    log = [{"Term": 1, "Command": command} for command in range(50)]
+    replaced = [*log[:-1], {"Term": 1, "Command": -1}]
+    sent = [log[:-1], log, replaced]
+    requests = [tap for call, part in enumerate(sent) for tap in heartbeat(call, 1, 0, 1, entries=part)]
+    read = [event.args["Entries"] for event in tapped(*requests).events() if type(event) is RpcSent]
+    assert read == sent
+    assert read[0][0] is read[1][0]
 
 
 def took(*indexes, server=0):

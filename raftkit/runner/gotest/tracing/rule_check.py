@@ -3,6 +3,7 @@
 Nothing is written or explained, so this is cheap.
 """
 
+import gc
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
@@ -57,6 +58,9 @@ def check_rules(
     sources: Sequence[SourceLoaded] | None = None,
 ) -> RuleCheck:
     """Check a run whose folder still exists. It has recorded fields if there are ``sources``."""
+    # A check keeps nearly all of its objects until it ends, so collections would take a sixth of its time in vain.
+    was_collecting = gc.isenabled()
+    gc.disable()
     try:
         return within_limits(partial(_check, reader, ended, seeks_stall, sources, rerun), EXPLAINING_LIMITS)
     except PastLimits:
@@ -67,6 +71,9 @@ def check_rules(
         raise
     except Exception as error:  # the lab may have forged the taps
         return _unread(f"raftkit could not read the run ({type(error).__name__})")
+    finally:
+        if was_collecting:
+            gc.enable()
 
 
 def _unread(reason: str) -> RuleCheck:
