@@ -137,6 +137,21 @@ def test_a_hunt_begins_with_plain_and_harsh_runs_and_ten_seeds_have_every_kind()
     assert {run.turn for run in hunt.runs((HarshRun, TappedCheck))} == {turn.name for turn in RUN_KINDS}
 
 
+def test_the_plain_runs_of_a_costly_test_have_their_share_from_the_beginning():
+    hunt = Hunt(40, tests=["TestCrash"], check_factor=8).run()
+    for seeds in range(1, 41):
+        work = hunt.work_by_turn(range(seeds))
+        # The ninth and the tenth seed have the checks that every batch gets.
+        assert work["plain"] / work.total() >= (1 / 3 if seeds < 9 else 1 / 4), seeds
+
+
+@pytest.mark.parametrize(("work", "first_checked"), [(10_000, 4), (COSTLY, 8)])
+def test_only_a_long_check_waits_for_more_plain_seeds(work, first_checked):
+    entries = Hunt(10, work).run().entries
+    checked = [entry.seed for entry in entries if any(check.turn == "check" for check in entry.checks)]
+    assert checked == [first_checked]
+
+
 def test_a_cheap_test_gets_dozens_of_runs_with_different_slow_places():
     runs = Hunt(10, CHEAP, check_factor=4).run().runs((HarshRun, TappedCheck))
     seeds = [run.seed for run in runs if run.condition is Harshness.INJECTED_PAUSES]

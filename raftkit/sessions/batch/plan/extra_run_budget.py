@@ -6,7 +6,7 @@ from trials on published labs.
 - Plain runs are the unit. Only they give the failure rate, and only they showed a lost wake-up in one of those labs.
 - Harsh runs are as cheap as plain ones. In ten labs with 19 mistakes, injected pauses showed 14 in 20 s, held calls 4,
   and slower messages 3. The last two also showed mistakes in other labs that nothing else did.
-- A checked run costs five to fifteen plain ones. Checks alone showed 4 of those 19, but after 20 s they added nothing.
+- A checked run costs three to twelve plain ones. Checks alone showed 4 of those 19, but after 20 s they added nothing.
 """
 
 from dataclasses import dataclass
@@ -23,7 +23,8 @@ class RunKind:
         condition: None for no harsh condition. Two kinds that agree in this and in ``is_checked`` make the same runs.
         is_checked: Whether raftkit's rules judge it, and not only the tester.
         first_place: The place of the first seed that it may follow.
-        sure_place: From this place on, it has had a run, even if the test is too costly for its share.
+        sure_place: From this place on, it has had a run, even if the test is too costly for its share. But see
+            ``LONG_RUN_WORK``.
         share: Its work, in times the work of the plain runs.
         later_share: The same, once it has had ``EARLY_WORK``; None if the share stays.
         advance: The work that it may do after the early seeds at least. That buys many runs of a cheap test.
@@ -86,7 +87,7 @@ RUN_KINDS = (
         share=0.3,
         later_share=0.08,
         advance=60_000,
-        usual_cost=12,
+        usual_cost=10,
     ),
     RunKind(
         name="slow check",
@@ -94,10 +95,10 @@ RUN_KINDS = (
         is_checked=True,
         first_place=3,
         sure_place=9,
-        share=0.5,
-        later_share=0.15,
-        advance=300_000,
-        usual_cost=7,
+        share=0.3,
+        later_share=0.1,
+        advance=240_000,
+        usual_cost=5,
     ),
 )
 """A seed's extra runs are made in this order, so the cheap ones come first."""
@@ -105,6 +106,10 @@ LATER_GOTEST_WORK = sum(kind.later_share or kind.share for kind in RUN_KINDS)
 """About what the extra runs add to the later seeds."""
 EARLY_WORK = 600_000
 """Of one test and one kind of check. A mistake that a check can see mostly shows in one of the first few."""
+LONG_RUN_WORK = 150_000
+LONG_RUN_PLACE = 8
+"""An extra run with more work that has not been earned waits at least for this seed. In a short session, it would take
+the time of most plain runs. Every batch reaches this seed, and a second core can begin with the next one meanwhile."""
 MOST_RUNS = 8
 """Of one kind after one seed, so that the next plain run never waits for long."""
 SHORT_RUN_EVENTS = 1_000

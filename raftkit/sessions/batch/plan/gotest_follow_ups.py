@@ -13,6 +13,8 @@ from random import Random
 from raftkit.model import SECOND, RunMode
 from raftkit.sessions.batch.plan.extra_run_budget import (
     EARLY_WORK,
+    LONG_RUN_PLACE,
+    LONG_RUN_WORK,
     MOST_RUNS,
     REPEAT_PENALTY,
     RUN_KINDS,
@@ -245,7 +247,8 @@ class GotestFollowUps:
         plain_work = self.earlier.plain_work + seeds_in_round * self._mean_plain_work(first)
         allowed = max(self._share_of(kind, plain_work), self._advance_of(kind, last_place))
         unspent = allowed - self.earlier.work[kind.name]
-        is_overdue = last_place >= kind.sure_place and not self.earlier.runs[kind.name]
+        must_wait = cost > LONG_RUN_WORK and last_place < LONG_RUN_PLACE
+        is_overdue = last_place >= kind.sure_place and not (must_wait or self.earlier.runs[kind.name])
         return max(int(unspent / cost), 1 if is_overdue else 0)
 
     def _share_of(self, kind: RunKind, plain_work: float) -> float:
