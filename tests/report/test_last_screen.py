@@ -635,3 +635,16 @@ def test_a_deep_stack_keeps_both_ends() -> None:
 def test_the_last_words_may_be_indented() -> None:
     record = failed("A2B", "KeyError", code=code(7), last_output=("one", "two", "  three"))
     assert "output two three" in " ".join(" ".join(short_report(record, 80)).split())
+
+
+@pytest.mark.parametrize("is_finding", [False, True])
+def test_the_evidence_begins_in_the_column_of_the_other_rows(is_finding: bool) -> None:
+    finding = UnrelatedStep(cause="not_saved", text="S1 did it", advice="", code=code(9), witness="a clone")
+    record = failed("Test2C", code=code(9), witness="a clone")
+    if is_finding:
+        record = failed("Test2C", explanation=replace(UNKNOWN, findings=(finding,)))
+    lines = short_report(record, 80)
+    columns = {
+        text: line.index(text) for line in lines for text in ("a clone", "raftkit test") if text in line
+    }
+    assert columns["a clone"] == columns["raftkit test"]
