@@ -162,7 +162,10 @@ def test_match_indexes_that_are_lengths_are_skipped(tmp_path):
 def test_a_sound_design_has_no_finding(name, test):
     run = run_with_fields(impls_dir() / "sound" / f"{name}.py", test)
     assert (run.result.verdict, run.mistakes()) == (Verdict.PASSED, [])
-    assert [*saving.lost_at_restart(run.history())] == []
+    history = run.history()
+    assert [*saving.lost_at_restart(history)] == []
+    # A place keeps its state. None may have done so before a late start was folded into the first state.
+    assert all(mark.state == mark.life.state_at(mark.position) for mark in history.emitted)
 
 
 @pytest.mark.slow

@@ -2,11 +2,12 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from dataclasses import replace
 from functools import cached_property
 from itertools import chain, takewhile
 from operator import attrgetter
 from typing import Any, NamedTuple, TypeVar
+
+from msgspec.structs import replace
 
 from raftkit.invariants.recording.data_flow import names_behind, setters
 from raftkit.invariants.recording.field_values import FieldWrite, field_writes, name_in_source

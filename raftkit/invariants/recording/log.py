@@ -9,6 +9,8 @@ from functools import lru_cache
 from itertools import groupby
 from typing import Any
 
+import msgspec
+
 from raftkit.invariants.recording.records import EntriesChanged
 from raftkit.trace.messages import normalize_name
 
@@ -18,8 +20,7 @@ FOLLOWER, CANDIDATE, LEADER, OTHER_ROLE = "follower", "candidate", "leader", "ot
 NOBODY = -1
 
 
-@dataclass(frozen=True, slots=True)
-class Entries:
+class Entries(msgspec.Struct, frozen=True, gc=False):
     """A recorded sequence of entries, with positions from 0."""
 
     runs: Runs = ()
@@ -54,8 +55,7 @@ class Entries:
         return [*whole, (min(last_position, count - 1), term)]
 
 
-@dataclass(frozen=True, slots=True)
-class Log:
+class Log(msgspec.Struct, frozen=True, gc=False):
     """The entries after ``base``, which is the last index of the snapshot. ``runs`` count in indexes."""
 
     base: int
@@ -201,8 +201,7 @@ class Field(StrEnum):
 OF_THE_LOG = (Field.LOG, Field.BASE, Field.BASE_TERM)
 
 
-@dataclass(frozen=True, slots=True)
-class State:
+class State(msgspec.Struct, frozen=True, gc=False):
     """A server's variables at one moment; None for one that was not found."""
 
     term: int | None = None

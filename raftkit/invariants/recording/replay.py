@@ -272,7 +272,7 @@ class _LifeReader:
         log_writes = [write for write in writes if write.variable in OF_THE_LOG]
         self._open_writes = []
         if log_writes and log_writes[-1].position in self._unfinished:
-            after, self._open_writes = replace(after, log=before.log), log_writes
+            after, self._open_writes = structs.replace(after, log=before.log), log_writes
         if after != before:
             earliest = life.changes[-1].position + 1 if life.changes else 0
             position = max(writes[0].position, earliest, self._last_save + 1)

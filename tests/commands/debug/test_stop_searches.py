@@ -20,12 +20,16 @@ from raftkit.model import (
     Explanation,
     FailedCall,
     Failure,
+    Limits,
     ThreadPlace,
     seconds,
 )
-from raftkit.runner.instruments.debugger import parse_time
-from raftkit.runner.instruments.line_visits import Visit
+from raftkit.runner.deciding_run import run_and_explain
+from raftkit.runner.instruments.debugger import Breakpoints, TimeDebugger, parse_time
+from raftkit.runner.instruments.line_visits import LineStop, Visit
 from raftkit.runner.repeating.recipe import SavedFailure
+from raftkit.runner.request import ForDebugger, RunRequest
+from raftkit.support.paths import impls_dir, suites_dir
 from raftkit.worlds.go import ProbeSite
 
 CAUSE = Explanation(source="", rule="", servers=(2,), cause_ns=5)
@@ -102,3 +106,32 @@ def test_a_line_inside_a_statement_means_that_statement():
 def test_each_time_of_a_report_can_be_typed():
     for at_ns in Random(1).sample(range(0, 1000 * SECOND, US), 500):
         assert parse_time(f"t={seconds(at_ns)}") == at_ns
+
+
+def test_the_visits_after_the_sought_one_change_no_choice():
+    for seed in range(300):
+        random = Random(seed)
+        visits = [Visit(at_ns, random.randrange(3)) for at_ns in sorted(random.choices(range(9), k=12))]
+        sought = Visit(random.randrange(9), random.choice([None, 0, 1]))
+        end = next((count for count, visit in enumerate(visits, 1) if visit.follows(sought)), None)
+        for looks_back in (False, True):
+            search = StopSearch(at_ns=sought.at_ns, server=sought.server, looks_back=looks_back)
+            assert choose_visit(search, visits[:end]) == choose_visit(search, visits), f"seed {seed}"
+
+
+def test_a_dry_run_counts_visits_only_until_the_sought_one():
+    raft = impls_dir() / "reference/raft.py"
+    lines = raft.read_text().splitlines()
+    line = next(number for number, text in enumerate(lines, 1) if "def append_entries(" in text)
+    debugger = TimeDebugger(Breakpoints(line=LineStop(raft.name, line, sought=Visit(0, 1))), is_dry_run=True)
+    request = RunRequest(
+        suite=str(suites_dir() / "2A.yaml"),
+        test="TestInitialElection2A",
+        implementation=str(raft),
+        seed=1,
+        limits=Limits(),
+        purpose=ForDebugger(debugger),
+    )
+    debugger.run(lambda: run_and_explain(request))
+    assert [visit.server for visit in debugger.visits].count(1) == 1
+    assert debugger.steps[-1].at_ns > debugger.visits[-1].at_ns + SECOND

@@ -8,11 +8,11 @@ from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from datetime import datetime, timedelta
 from enum import Enum
-from functools import lru_cache
+from functools import cache, lru_cache
 from itertools import islice
 from operator import attrgetter, is_, itemgetter
 from types import MemberDescriptorType, SimpleNamespace
-from typing import Any
+from typing import Any, NamedTuple
 
 from raftkit.invariants.recording.records import Changed, EntriesChanged, TimeKind, TimeValue
 from raftkit.model import SECOND
@@ -198,8 +198,7 @@ class FieldScanner:
     """
 
     def __init__(self, layout_of: Callable[[type], ClassLayout]) -> None:
-        self._layout_of = layout_of
-        self._layouts: dict[type, ClassLayout] = {}
+        self._layout: Callable[[type], ClassLayout] = cache(layout_of)
         self._root = _Field("", "")
         self._paths = 0
         self._open: list[int] = []
@@ -218,12 +217,6 @@ class FieldScanner:
         self._may_change_entries = _may_be_of_entries(written)
         self._visit_children(self._root, self._layout(type(server)).all_fields(server))
         return self._changes
-
-    def _layout(self, kind: type) -> ClassLayout:
-        layout = self._layouts.get(kind)
-        if layout is None:
-            layout = self._layouts[kind] = self._layout_of(kind)
-        return layout
 
     def _visit_children(self, parent: _Field, values: dict[Any, Any]) -> None:
         children = parent.children
@@ -276,9 +269,9 @@ class FieldScanner:
         kind = type(value)
         field.container, field.elements, field.outline = UNRECORDED, [], ()
         if kind is _Column:
-            self._note_terms(field, *value.content)
+            self._note_terms(field, *value)
             return
-        layout = self._layouts.get(kind) or self._layout(kind)
+        layout = self._layout(kind)
         children: dict[Any, Any] = {}
         if not layout.has_fields and layout.container is None:
             field.settled, shown = value, _field_value(value, layout)
@@ -434,11 +427,11 @@ _IS_LOG: Any = object()
 """Stands for a container whose changes have been noted as those of entries."""
 
 
-class _Column:
+class _Column(NamedTuple):
     """The numbers at one position of a list of tuples, and the index of the first tuple."""
 
-    def __init__(self, terms: list[int], first_index: int | None) -> None:
-        self.content = terms, first_index
+    terms: list[int]
+    first_index: int | None
 
 
 def _elements(container: Any) -> Collection[Any]:

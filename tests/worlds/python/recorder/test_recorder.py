@@ -29,6 +29,7 @@ from raftkit.model import Limits, Result
 from raftkit.runner import RunRequest
 from raftkit.runner.deciding_run import run_and_explain
 from raftkit.runner.side_runs.collector import record
+from raftkit.worlds.python.recorder._fields import FieldScanner
 
 SUITE = "part: mini\ntitle: mini\ntests:\n  TestMini:\n    title: mini\n    servers: 2\n    steps:\n      - {step}\n"
 HEAD = """\
@@ -309,6 +310,29 @@ def test_a_change_inside_a_long_log_is_seen(watch: Watch) -> None:
     lines = ["self.log = [{'term': 1} for _ in range(100)]", "self.n = 1", "self.log[98] = {'term': 2}"]
     seen = watch(in_begin(*lines, "entry = self.log[97]", "entry['term'] = 3"))
     assert seen.entries("log")[1:] == [(98, (2, 1), None), (97, (3, 2, 1), None)]
+
+
+@pytest.mark.parametrize(
+    "log",
+    ["[*entries]", "collections.deque(entries)", "dict(enumerate(entries))"],
+    ids=["list", "deque", "dict"],
+)
+def test_a_long_log_is_read_only_if_it_may_have_changed(
+    watch: Watch, monkeypatch: pytest.MonkeyPatch, log: str
+) -> None:
+    names, read = [], FieldScanner._read
+
+    def noting_name(scanner: FieldScanner, field: Any, *rest: Any) -> Any:
+        names.append(field.name)
+        return read(scanner, field, *rest)
+
+    monkeypatch.setattr(FieldScanner, "_read", noting_name)
+    lines = ["entries = [{'term': 1} for _ in range(100)]", f"self.log = self.same = {log}"]
+    writes = ["for self.n in range(50): pass", "self.log[50] = {'term': 2}", "self.same[99] = {'term': 3}"]
+    seen = watch(in_begin(*lines, *writes))
+    assert [(kept, terms[0]) for kept, terms, _ in seen.entries("log")] == [(0, 1), (50, 2), (99, 3)]
+    assert names.count("log") == 3
+    assert names.count("peers") == 2  # once for each server
 
 
 def test_a_long_list_that_was_a_log_of_tuples_is_forgotten(watch: Watch) -> None:
