@@ -1,7 +1,5 @@
 """The workers of ``raftkit gotest`` on this machine: their runs, checks and explanations use all cores."""
 
-import gc
-import itertools
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -24,12 +22,6 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-TASKS_BETWEEN_COLLECTIONS = 50
-"""``raftkit/cli/__init__.py`` puts off the first garbage collection, which makes a short command faster. A long
-gotest batch of a cheap test would gather 40 MB of garbage until then."""
-_task_numbers = itertools.count(1)
-"""Each process counts its own tasks."""
-
 
 @dataclass(frozen=True, slots=True)
 class LabWorker:
@@ -47,8 +39,6 @@ class LabWorker:
 
     def make(self, task: BatchTask) -> TaskOutcome[BatchTask]:
         """Make the runs of one task."""
-        if next(_task_numbers) % TASKS_BETWEEN_COLLECTIONS == 0:
-            gc.collect(0)
         return self.runs.make(task)
 
     def explain(self, result: Result, folder: Path, mode: RunMode) -> Result:
