@@ -53,7 +53,7 @@ def field_writes(records: Iterable[LivingRecord]) -> dict[tuple[str, int], list[
     """Return the writes of all incarnations, by path and server."""
     writes: dict[tuple[str, int], list[FieldWrite]] = {}
     for position, turn, record in records:
-        if isinstance(record, Changed | EntriesChanged):
+        if isinstance(record, (Changed, EntriesChanged)):
             own = writes.setdefault((shorten(record.path, LONGEST_TEXT), turn.server), [])
             own.append(FieldWrite(position, turn, _value_after(record, turn, own), record.stack))
     return writes

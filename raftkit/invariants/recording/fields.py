@@ -186,7 +186,7 @@ class FieldReading:
 
     def _role_of(self, value: object) -> str | None:
         """Return the role that a value stands for. Once the leader's value is known, any unknown one is no leader."""
-        if not isinstance(value, int | str):  # a field may change its type
+        if not isinstance(value, (int, str)):  # a field may change its type
             return None
         unknown = OTHER_ROLE if LEADER in self._roles.values() else None
         return role_named(value) or self._roles.get(value, unknown)

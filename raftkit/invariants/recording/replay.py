@@ -104,7 +104,7 @@ def find_layout(
     samples, shapes = _sample_fields(records, events, calls)
     snapshots: Collection[int] = {event.index for event in events if type(event) is SnapshotTaken}
     if hides_entries := _hides_entries(events, calls):  # then the service's indexes say nothing of the log
-        samples = [each for each in samples if not isinstance(each.event, Started | Applied)]
+        samples = [each for each in samples if not isinstance(each.event, (Started, Applied))]
         snapshots = snapshots and range(sys.maxsize)
     # The trace has no call of a service in a lab of 2020, nor if ``Snapshot`` has other parameters.
     if not snapshots and any(type(event) is Persisted and event.snapshot_bytes for event in events):
@@ -149,7 +149,7 @@ def _sample_fields(
     outputs = 0  # unlike a position among the records, this does not depend on log statements
     for _, turn, record in records:
         own = values[turn.server, turn.incarnation]
-        if isinstance(record, Changed | EntriesChanged):
+        if isinstance(record, (Changed, EntriesChanged)):
             if _is_followed(record, shapes, has_fitting_name):
                 value = own[record.path] = _value(record, own.get(record.path), turn, servers)
                 shapes.setdefault(record.path, set()).update(() if value is None else (type(value),))
@@ -306,12 +306,12 @@ def read_lives(
             life.turns.append((position, turn))
         elif isinstance(record, Spawned):
             life.parents[record.thread] = turn.thread, position
-        elif isinstance(record, Changed | EntriesChanged):
+        elif isinstance(record, (Changed, EntriesChanged)):
             reader.read_write(position, turn, record)
         elif isinstance(record, Emitted) and not record.line:
             life.untraced = Place(life, turn.thread, position, turn.at_ns, turn.line, record.stack)
         # A record that names a line which the trace does not have is ignored.
-        elif isinstance(record, Received | Emitted) and 0 < record.line <= len(events):
+        elif isinstance(record, (Received, Emitted)) and 0 < record.line <= len(events):
             event = events[record.line - 1]
             reader.read_event(position, turn, record, event, calls.get(getattr(event, "call", -1)))
     for reader in readers.values():
@@ -344,12 +344,12 @@ def _unfinished(
     last: dict[tuple[int, int, int], tuple[int, int, str]] = {}
     for position, turn, record in records:
         thread = turn.server, turn.incarnation, turn.thread
-        if isinstance(record, Received | Emitted):
+        if isinstance(record, (Received, Emitted)):
             if thread in last and not _saves_only_snapshot(
                 recording, events, last[thread][0], position, log_names
             ):
                 del last[thread]
-        elif isinstance(record, Changed | EntriesChanged) and record.path in paths:
+        elif isinstance(record, (Changed, EntriesChanged)) and record.path in paths:
             earlier, at_ns, path = last.get(thread, (0, 0, record.path))
             if path != record.path and turn.at_ns - at_ns < ONE_UPDATE_NS:
                 unfinished.add(earlier)
@@ -366,7 +366,7 @@ def _saves_only_snapshot(
     event = events[save.line - 1] if type(save) is Emitted and 0 < save.line <= len(events) else None
     if type(event) is not Persisted or not event.snapshot_bytes:
         return False
-    assert isinstance(write, Changed | EntriesChanged)
+    assert isinstance(write, (Changed, EntriesChanged))
     assert isinstance(save, Emitted)
     return all(
         log_names.isdisjoint(site.reads) for site in _sites_between(recording.sites, write.stack, save.stack)

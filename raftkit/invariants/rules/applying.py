@@ -21,7 +21,7 @@ from raftkit.trace.calls import PaperCall
 
 def given_to_service(life: Life) -> Iterator[tuple[TraceMark, Applied | SnapshotApplied]]:
     """Yield the entries and the snapshots that a server hands to its service."""
-    return ((mark, mark.event) for mark in life.emitted if isinstance(mark.event, Applied | SnapshotApplied))
+    return ((mark, mark.event) for mark in life.emitted if isinstance(mark.event, (Applied, SnapshotApplied)))
 
 
 @rule(Field.TERM, not_with=RunSort.SERVICE, certainty=Certainty.HINT)
@@ -38,7 +38,7 @@ def wrong_applies(history: History) -> Iterator[Violation]:
         for place, event in given_to_service(life):
             # A recording may miss a send, such as one in a ``select``. The trace has them all.
             between = history.trace.of(life.server, previous, event)
-            if missed := [each for each in between if isinstance(each, Applied | SnapshotApplied)]:
+            if missed := [each for each in between if isinstance(each, (Applied, SnapshotApplied))]:
                 reached, snapshot = missed[-1].index, None
             previous = event
             if isinstance(event, SnapshotApplied):

@@ -69,11 +69,11 @@ def find_contradiction(
     history: RunHistory, event: Event, log: KnownLog, wanted_index: int = 0
 ) -> Contradiction | None:
     """Return how an event contradicts the log before it. Of several entries that it denies, the wanted one is named."""
-    if not isinstance(event, RpcSent | RpcReplied | Started | Applied):
+    if not isinstance(event, (RpcSent, RpcReplied, Started, Applied)):
         return None
     if not log.is_settled(event):
         return None  # the step may have read the log before or after another thread changed it
-    if isinstance(event, Started | Applied):
+    if isinstance(event, (Started, Applied)):
         # Their indexes are the service's, which some Rafts count differently from those in messages.
         return None if history.has_own_indexes else _in_command(event, log)
     if handling := history.handling_of(event):
