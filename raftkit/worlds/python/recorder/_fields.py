@@ -9,8 +9,8 @@ from contextlib import suppress
 from datetime import datetime, timedelta
 from enum import Enum
 from functools import cache, lru_cache
-from itertools import islice
-from operator import attrgetter, is_, itemgetter
+from itertools import chain, islice
+from operator import attrgetter, indexOf, is_, itemgetter
 from types import MemberDescriptorType, SimpleNamespace
 from typing import Any, NamedTuple
 
@@ -159,6 +159,7 @@ class _Field:
     Attributes:
         settled: The value, if it cannot change without being replaced.
         terms: If it is a log.
+        entries: The objects from which those terms were read.
         container: The value, if one of the next two is known. Most of a scan would go into reading it again.
         outline: Of a long log: its length and last element. While they stay, most statements cannot have changed it.
         elements: Of a short container that is a log, or whose elements are inert.
@@ -168,6 +169,7 @@ class _Field:
         "children",
         "container",
         "elements",
+        "entries",
         "first_index",
         "name",
         "outline",
@@ -184,6 +186,7 @@ class _Field:
         self.recorded: Any = UNRECORDED
         self.children: dict[str, _Field] = {}
         self.terms: list[int] | None = None
+        self.entries: list[Any] = []
         self.first_index: int | None = None
         self.outline: tuple[int, ...] = ()
         self.container: Any = UNRECORDED
@@ -198,13 +201,15 @@ class FieldScanner:
     """
 
     def __init__(self, layout_of: Callable[[type], ClassLayout]) -> None:
+        self.types_in_logs: set[type] = set()
+        """Those of all logs so far, and of their entries."""
         self._layout: Callable[[type], ClassLayout] = cache(layout_of)
         self._root = _Field("", "")
         self._paths = 0
         self._open: list[int] = []
         """The addresses of the objects on the way to the present field."""
-        self._written: tuple[str, ...] | None = None
-        self._may_change_entries = True
+        self._written: tuple[str, ...] = ()
+        self._may_change_terms = self._may_change_indexes = True
         self._changes: list[tuple[Any, ...]] = []
 
     @observer
@@ -213,8 +218,8 @@ class FieldScanner:
 
         ``written`` names the fields that a statement may have changed in place; None stands for any.
         """
-        self._written, self._changes, self._open = written, [], [id(server)]
-        self._may_change_entries = _may_be_of_entries(written)
+        self._written, self._changes, self._open = written or (), [], [id(server)]
+        self._may_change_terms, self._may_change_indexes = _may_be_of_entries(written)
         self._visit_children(self._root, self._layout(type(server)).all_fields(server))
         return self._changes
 
@@ -236,9 +241,9 @@ class FieldScanner:
     def _is_unchanged(self, field: _Field) -> bool:
         """Whether a container has the very objects of the last scan, and the statement cannot have changed those."""
         if field.outline:
-            is_written = self._written is None or field.name in self._written
+            is_written = self._may_change_terms or field.name in self._written
             return not is_written and self._outline(field.container) == field.outline
-        if field.terms is not None and self._may_change_entries:
+        if field.terms is not None and (self._may_change_terms or self._may_change_indexes):
             return False
         now = _elements(field.container)
         return len(now) == len(field.elements) and all(map(is_, now, field.elements))
@@ -334,6 +339,7 @@ class FieldScanner:
             return _numbers(keys, elements) if size <= MOST_ELEMENTS else UNRECORDED
         has_no_gap, first_index = keys[-1] - keys[0] == size - 1, keys[0] if base is dict else None
         if has_no_gap and self._read_log(field, elements, first_index, children) is _IS_LOG:
+            self.types_in_logs.add(type(value))
             return _IS_LOG
         if size > MOST_ELEMENTS:
             return UNRECORDED
@@ -366,13 +372,24 @@ class FieldScanner:
         if type(entries[-1]) is int:
             terms = _integers(list(entries))
         else:
-            terms = None if (key := _find_key(names, "term")) is None else self._column(entries, key)
+            terms = None if (key := _find_key(names, "term")) is None else self._terms(field, entries, key)
         if terms is None:
             return UNRECORDED
         if first_index is None and (key := _find_key(names, "index", "idx")) is not None:
             first_index = self._fields_of(entries[0]).get(key)
         self._note_terms(field, terms, first_index if type(first_index) is int else None)
         return _IS_LOG
+
+    def _terms(self, field: _Field, entries: Sequence[Any], key: str) -> list[int] | None:
+        """Return the terms of a log. Those of entries that are still in their places need not be read again."""
+        same = 0
+        if not self._may_change_terms:
+            same = indexOf(chain(map(is_, entries, field.entries), [False]), False)
+        start = max(same - 1, 0)  # only the first entry of a column may lack a term
+        if (terms := self._column(entries[start:], key)) is None:
+            return None
+        field.entries[start:] = entries[start:]
+        return (field.terms or [])[:start] + terms
 
     def _read_tuples(
         self, entries: Sequence[Any], last: dict[Any, Any], first_index: int | None, children: dict[Any, Any]
@@ -404,6 +421,7 @@ class FieldScanner:
         """Return one field of all entries, if it holds numbers. The first entry is often a placeholder."""
         first = self._fields_of(entries[0]).get(key)
         kinds = set(map(type, islice(entries, 1, None)))
+        self.types_in_logs.update(kinds, [type(entries[0])])
         if len(kinds) == 1 and (getter := self._layout(*kinds).getter(key)) is not None:
             with suppress(AttributeError, LookupError):
                 return _integers([first, *map(getter, islice(entries, 1, None))])
@@ -411,6 +429,7 @@ class FieldScanner:
 
     def _note_terms(self, field: _Field, terms: list[int], first_index: int | None) -> None:
         old = field.terms
+        del field.entries[len(terms) :]
         first_index = first_index if first_index is None or -LARGEST <= first_index < LARGEST else None
         if terms == old and first_index == field.first_index:
             return
@@ -439,9 +458,10 @@ def _elements(container: Any) -> Collection[Any]:
 
 
 @lru_cache(maxsize=1024)
-def _may_be_of_entries(written: tuple[str, ...] | None) -> bool:
-    """Whether a statement may write the term or the index of an entry, as ``entry.log_term = 3`` does."""
-    return written is None or any(word in name.lower() for name in written for word in ("term", "index"))
+def _may_be_of_entries(written: tuple[str, ...] | None) -> tuple[bool, bool]:
+    """Whether a statement may write the term of an entry, as ``entry.log_term = 3`` does; and whether its index."""
+    names = "term index" if written is None else " ".join(written).lower()
+    return "term" in names, "index" in names
 
 
 def _numbers(keys: Sequence[int], elements: Sequence[Any]) -> dict[int, int]:

@@ -82,6 +82,7 @@ class Hooks(ast.NodeTransformer):
             if len(text := ast.unparse(operand)) <= LONGEST_OPERAND
         }
         self._writes = {each.node: _written_containers(each, in_module) for each in statements}
+        self._variables = {each.node: name for each in statements if (name := _only_changed_variable(each))}
         self._takes_lock = {each.node for each in statements if "acquire" in map(last_name, each.parts())}
         self._is_inside = False
 
@@ -150,6 +151,9 @@ class Hooks(ast.NodeTransformer):
 
     def _write_hooks(self, node: ast.stmt | ast.match_case, at: ast.stmt) -> list[ast.stmt]:
         writes = self._writes[node]
+        if writes is None and node in self._variables:
+            variable = ast.Name(self._variables[node], ast.Load())
+            return [_hook(at, "wrote", self._sites[node], None, None, variable)]
         return [] if writes == () else [_hook(at, "wrote", self._sites[node], writes)]
 
     def _through_write_hook(self, node: ast.Return, value: ast.expr) -> ast.expr:
@@ -220,7 +224,7 @@ def _written_containers(statement: SourceStatement, in_module: Container[str]) -
         if isinstance(part, ast.Call) and (mutated := mutated_by(part)) is not None:
             changed.append(mutated)
         elif isinstance(part, ast.Subscript) and not isinstance(part.ctx, ast.Load):
-            changed.append(part.value)
+            changed.append(part if is_entry_field(last_name(part)) else part.value)
         elif isinstance(part, ast.Attribute) and not isinstance(part.ctx, ast.Load):
             changed.append(part)
         elif isinstance(part, ast.Name) and part.id in in_module and not isinstance(part.ctx, ast.Load):
@@ -229,6 +233,18 @@ def _written_containers(statement: SourceStatement, in_module: Container[str]) -
         changed.append(statement.node.target)  # the variable may be another name for a list
     if all(isinstance(each, ast.Attribute) and not is_entry_field(each.attr) for each in changed):
         return tuple(map(last_name, changed))
+    return None
+
+
+def _only_changed_variable(statement: SourceStatement) -> str | None:
+    """Return ``x`` for ``x += 1``, ``x.term = 1`` or ``x[1] = 1``, if the statement changes nothing else."""
+    if any(isinstance(part, ast.Call) and mutated_by(part) for part in statement.parts()):
+        return None
+    match statement.node:
+        case ast.AugAssign(target=ast.Name(name)):
+            return name
+        case ast.Assign(targets=[ast.Attribute(value=ast.Name(name)) | ast.Subscript(value=ast.Name(name))]):
+            return name
     return None
 
 

@@ -180,11 +180,13 @@ class _RecordedServer:
             self.instance = first_argument  # the world gets it only when the constructor has returned
         return self
 
-    def wrote(self, site: int, names: tuple[str, ...] | None, value: Any = None) -> Any:
-        """A statement may have changed fields. Returns the value."""
+    def wrote(self, site: int, names: tuple[str, ...] | None, value: Any = None, only: Any = None) -> Any:
+        """A statement may have changed fields, perhaps ``only`` by changing one object. Returns the value."""
         recorder = self.recorder
         if self.instance is None or not recorder.is_recording(self.server):
             return value
+        if only is not None and type(only) not in self.fields.types_in_logs:
+            names = ()  # `reply.term = 3` and `votes += 1` are no reason to read a log again
         if changes := self.fields.scan(self.instance, names):
             thread, stack = (
                 recorder.running_thread(),
@@ -318,7 +320,7 @@ class Recorder:
         if server is not None and isinstance(output, RECORDED_OUTPUTS):
             thread, last = self.running_thread(), self.outermost
             stack = self._stack() if error is None else _raised_at(first_in_group(error), self.sources)
-            has_returned = isinstance(output, RpcReply | Answer | ServerRaised) and not stack
+            has_returned = isinstance(output, (RpcReply, Answer, ServerRaised)) and not stack
             if has_returned and last is not None and last.thread == thread and last.last_site != NO_SITE:
                 stack = (last.last_site,)
             self.add(server, thread, Emitted(stack))

@@ -172,7 +172,7 @@ class _ServiceCall:
         self._is_of_raft = type(first_argument) is service.server.cls  # the two may share files
         self._firsts: list[Any] = []
 
-    def wrote(self, site: int, names: tuple[str, ...] | None, value: Any = None) -> Any:
+    def wrote(self, site: int, names: tuple[str, ...] | None, value: Any = None, only: Any = None) -> Any:
         service, recorder = self._service, self._recorder
         if service.instance is not None and not self._is_of_raft and recorder.is_recording(service.server):
             for path, new in service.data.scan(service.instance):

@@ -1,9 +1,12 @@
 """What the recorder for Python reports of small programs, and that they behave as without it."""
 
+import dataclasses
 import textwrap
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
+from random import Random
+from types import SimpleNamespace
 from typing import Any, TypeVar
 
 import pytest
@@ -310,6 +313,8 @@ def test_a_change_inside_a_long_log_is_seen(watch: Watch) -> None:
     lines = ["self.log = [{'term': 1} for _ in range(100)]", "self.n = 1", "self.log[98] = {'term': 2}"]
     seen = watch(in_begin(*lines, "entry = self.log[97]", "entry['term'] = 3"))
     assert seen.entries("log")[1:] == [(98, (2, 1), None), (97, (3, 2, 1), None)]
+    seen = watch(in_begin(lines[0], "self.last = self.log[98]", "self.last['term'] = 2"))
+    assert seen.entries("log")[1:] == [(98, (2, 1), None)]
 
 
 @pytest.mark.parametrize(
@@ -333,6 +338,57 @@ def test_a_long_log_is_read_only_if_it_may_have_changed(
     assert [(kept, terms[0]) for kept, terms, _ in seen.entries("log")] == [(0, 1), (50, 2), (99, 3)]
     assert names.count("log") == 3
     assert names.count("peers") == 2  # once for each server
+
+
+def test_the_shortcuts_of_a_scan_lose_no_change_of_a_log(watch: Watch) -> None:
+    definitions = """
+        @dataclasses.dataclass
+        class Entry:
+            log_term: int
+        @dataclasses.dataclass
+        class Reply:
+            term: int
+    """
+    statements = [
+        "self.log.append(Entry({term}))",
+        "self.log.extend([Entry({term}), Entry(1)])",
+        "self.log[{at}] = Entry({term})",
+        "self.log[{at}].log_term = {term}",
+        "self.log = self.log[:{at}] + [Entry({term})] + self.log[{at} + 1 :]",
+        "self.log.insert({at}, Entry({term}))",
+        "log = self.log; log[{at}] = Entry({term})",
+        "log = self.log; log += [Entry({term})]",
+        "reply = Reply(0); reply.term = {term}",
+    ]
+    random = Random(1)
+    lines = ["self.log = [Entry(1) for _ in range(10)]"]  # it becomes a long log on the way
+    lines += [random.choice(statements).format(at=random.randrange(10), term=term) for term in range(2, 99)]
+    namespace: dict[str, Any] = {"dataclasses": dataclasses, "self": SimpleNamespace()}
+    exec(textwrap.dedent(definitions), namespace)
+    expected = []
+    for line in lines:
+        exec(line, namespace)
+        if not line.startswith("reply"):
+            expected.append([entry.log_term for entry in namespace["self"].log])
+
+    logs: list[list[int]] = [[]]
+    for kept, terms, _ in watch(in_begin(*lines), definitions).entries("log"):
+        logs.append([*logs[-1][:kept], *terms])
+    assert logs[1:] == expected
+
+
+def test_a_growing_log_takes_linear_time_to_read(watch: Watch, monkeypatch: pytest.MonkeyPatch) -> None:
+    lengths, column = [], FieldScanner._column
+
+    def noting_length(scanner: FieldScanner, entries: Any, key: Any) -> Any:
+        lengths.append(len(entries))
+        return column(scanner, entries, key)
+
+    monkeypatch.setattr(FieldScanner, "_column", noting_length)
+    loop = "for n in range(100): self.log.append({'term': n}); reply.term = n; n += 1"
+    watch(in_begin("self.log, reply = [], Reply()", loop), "class Reply: pass")
+    assert len(lengths) == 100
+    assert max(lengths) == 2
 
 
 def test_a_long_list_that_was_a_log_of_tuples_is_forgotten(watch: Watch) -> None:
