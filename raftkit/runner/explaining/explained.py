@@ -12,10 +12,7 @@ from raftkit.runner.instruments import progress
 from raftkit.runner.request import RunRequest, records_service
 from raftkit.runner.setup.go_lab import go_package
 from raftkit.runner.setup.lookups import once_for_each_lab
-from raftkit.support.explaining_limits import (
-    is_too_long,
-    too_long_note,
-)
+from raftkit.support.explaining_limits import is_too_long, too_long_note
 from raftkit.trace import Event, read_trace
 
 if TYPE_CHECKING:

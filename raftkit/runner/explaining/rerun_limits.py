@@ -19,10 +19,7 @@ from raftkit.errors import ContractError
 from raftkit.model import NO_STATEMENT, Clock, Failure, Layer, Result, Verdict
 from raftkit.model.stack_text import stack_frames
 from raftkit.runner.request import RunRequest
-from raftkit.support.explaining_limits import (
-    is_too_long,
-    too_long_note,
-)
+from raftkit.support.explaining_limits import is_too_long, too_long_note
 
 RERUN_SECONDS = 10.0
 """For one failure. A user waits for its report, so a test of 3 s or more gets its rerun only on request."""

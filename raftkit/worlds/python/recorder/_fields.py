@@ -165,20 +165,6 @@ class _Field:
         elements: Of a short container that is a log, or whose elements are inert.
     """
 
-    __slots__ = (
-        "children",
-        "container",
-        "elements",
-        "entries",
-        "first_index",
-        "name",
-        "outline",
-        "path",
-        "recorded",
-        "settled",
-        "terms",
-    )
-
     def __init__(self, path: str, name: str) -> None:
         self.path = path
         self.name = name

@@ -69,18 +69,6 @@ def _operand(value: Any) -> Any:
 class RecordedCall:
     """One call of a function of the implementation. The instrumented code reports to its methods."""
 
-    __slots__ = (
-        "_error",
-        "_recorder",
-        "_server",
-        "_values",
-        "depth",
-        "has_ended",
-        "last_site",
-        "thread",
-        "wrote",
-    )
-
     def __init__(self, recorder: "Recorder", server: "_RecordedServer", first_argument: Any) -> None:
         self.wrote = server.enter(first_argument).wrote
         self._recorder = recorder
@@ -188,10 +176,8 @@ class _RecordedServer:
         if only is not None and type(only) not in self.fields.types_in_logs:
             names = ()  # `reply.term = 3` and `votes += 1` are no reason to read a log again
         if changes := self.fields.scan(self.instance, names):
-            thread, stack = (
-                recorder.running_thread(),
-                (site, *recorder.sources.stack(sys._getframe(1).f_back)),
-            )
+            thread = recorder.running_thread()
+            stack = (site, *recorder.sources.stack(sys._getframe(1).f_back))
             for kind, *fields in changes:
                 recorder.add(self.server, thread, kind(*fields, stack))
         return value
@@ -229,9 +215,8 @@ class Recorder:
         self._kernel = kernel
         self._is_app = location.is_app
         self._recorded: set[int] = set()
-        self._servers: dict[int, Incarnation] = {}
-        """The latest incarnation of each server whose statements are recorded."""
         self._scanned: dict[int, _RecordedServer] = {}
+        """The latest incarnation of each server whose Raft is recorded."""
         self._records: list[Record] = []
         self._room = MOST_RECORDED_BYTES
         self._takings: WeakKeyDictionary[Any, _Taking] = WeakKeyDictionary()
@@ -259,7 +244,6 @@ class Recorder:
         space.on_spawn = partial(self._on_spawn, server)
         space.on_cancel = partial(self._on_cancel, server)
         space.on_never_awaited = partial(self._on_never_awaited, server)
-        self._servers[server.number] = server
         space.on_async_lock = self._note_taking
         space.builtins[ENTER] = partial(RecordedCall, self, self._scan(server, layout_of))
 
@@ -407,7 +391,7 @@ class Recorder:
         self.thread = NO_THREAD
         if task.on_park is None:  # it runs no event loop
             return
-        for server in self._servers.values():
+        for server in (recorded.server for recorded in self._scanned.values()):
             if server.group == task.group and (blocked := self._find_block(server, task)):
                 self.add(server, task.id, blocked)
 

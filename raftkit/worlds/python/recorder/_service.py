@@ -163,8 +163,6 @@ class _RecordedService:
 class _ServiceCall:
     """Like ``RecordedCall``. The methods that get a value return it."""
 
-    __slots__ = ("_firsts", "_is_of_raft", "_recorder", "_service")
-
     def __init__(self, recorder: ServiceRecorder, service: _RecordedService, first_argument: Any) -> None:
         if service.instance is None and type(first_argument) is getattr(service.server, "kv_class", None):
             service.instance = first_argument
