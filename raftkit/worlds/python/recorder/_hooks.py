@@ -97,7 +97,7 @@ class Hooks(ast.NodeTransformer):
         if isinstance(node, Function):
             _enclose(node)
         elif isinstance(node, ast.ExceptHandler) and was_inside and not isinstance(node.body[-1], ast.Raise):
-            node.body.insert(0, _hook(node, "caught"))
+            node.body[:0] = [_hook(node, "suppressing"), _hook(node, "suppressed")]
         elif isinstance(node, ast.stmt) and node in self._sites:
             return self._with_hooks(node)
         return node

@@ -117,13 +117,8 @@ class RecordedCall:
         if taking is not None and taking.thread == self.thread and taking.stack[:1] == (site,):
             taking.call = self
 
-    def caught(self) -> None:
-        """An except block begins that does not raise again."""
-        self._error = self._describe_error(sys._getframe(2))
-        self.suppressed()
-
     def suppressing(self) -> None:
-        """An exception leaves the body of ``with suppress(...)``."""
+        """An exception leaves the body of ``with suppress(...)``, or enters an except block that does not raise."""
         self._error = self._describe_error(sys._getframe(2))
 
     def suppressed(self) -> None:

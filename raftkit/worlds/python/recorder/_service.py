@@ -202,4 +202,4 @@ class _ServiceCall:
     def _pass_on(self, _: Any = None, value: Any = None) -> Any:
         return value
 
-    note = ran = returned = ended = locked = caught = suppressing = suppressed = raised = _pass_on
+    note = ran = returned = ended = locked = suppressing = suppressed = raised = _pass_on
