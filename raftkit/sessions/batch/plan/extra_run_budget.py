@@ -98,7 +98,7 @@ RUN_KINDS = (
         share=0.3,
         later_share=0.1,
         advance=240_000,
-        usual_cost=5,
+        usual_cost=7,
     ),
 )
 """A seed's extra runs are made in this order, so the cheap ones come first."""
