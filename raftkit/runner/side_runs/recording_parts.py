@@ -1,10 +1,8 @@
 """Puts a recording together from what a world has sent, and checks it: the implementation may have forged all of it."""
 
 import os
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
-from functools import partial
-from itertools import chain
 from typing import Any
 
 import msgspec
@@ -38,7 +36,6 @@ MOST_SOURCE_BYTES = 20_000_000
 MOST_LOCK_BYTES = 10_000_000
 DEEPEST = 10_000
 """Calls under way in one thread."""
-_UNKNOWN_STATEMENT = "a statement that does not exist"
 
 _decode_records = msgspec.msgpack.Decoder(list[Record]).decode
 _decode_sites = msgspec.msgpack.Decoder(list[Site]).decode
@@ -105,14 +102,19 @@ class RecordingParts:
         try:
             sources, sites = self._read_sources(location)
             outlines = {each.file: _read_outline(each, len(sources[each.file])) for each in self._sources}
-            read = partial(_read, sites=len(sites), servers=servers, clock_factor=clock_factor)
-            records = [*chain.from_iterable(map(read, self._parts))]
+            records = [each for part in self._parts for each in _read(part, clock_factor)]
             for part in self._lock_parts:  # with servers apart, the others have run on meanwhile
-                held = [each for each in read(part) if type(each) in (Turn, HeldLock, Waiting, Blocked)]
+                held = [
+                    each
+                    for each in _read(part, clock_factor)
+                    if type(each) in (Turn, HeldLock, Waiting, Blocked)
+                ]
                 records += held if any(type(each) is not Turn for each in held) else []
         except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
             raise InvalidRecording(f"the recording cannot be read: {error}") from None
         _require(not records or type(records[0]) is Turn, "a record before the first turn")
+        for each in records:
+            _check_record(each, len(sites), servers)
         return Recording(sources, sites, records, self._is_complete, outlines)
 
     def _read_sources(self, location: Location) -> tuple[dict[str, list[str]], list[Site]]:
@@ -155,19 +157,12 @@ def _is_own_file(name: str, location: Location) -> bool:
     )
 
 
-def _read(part: RecordedPart, *, sites: int, servers: int, clock_factor: int) -> Iterator[Record]:
-    """Yield the records of a part, checked, and with the trace's lines and times."""
+def _read(part: RecordedPart, clock_factor: int) -> Iterator[Record]:
     records = _decode_records(part.output.records)
     for each in records:
         if type(each) is Ran:  # most records
-            if not (0 <= each.site < sites and 1 <= each.depth <= DEEPEST):
-                raise InvalidRecording(f"the recording has {_UNKNOWN_STATEMENT}")
             yield each
-            continue
-        for site in _sites_in(each):
-            _require(0 <= site < sites, _UNKNOWN_STATEMENT)
-        if type(each) is Turn:
-            _require(0 <= each.server < servers and each.incarnation > 0, "a turn of no server")
+        elif type(each) is Turn:
             yield Turn(each.server, each.incarnation, each.thread, -(-each.at_ns // clock_factor), part.line)
         elif type(each) is Emitted:
             yield Emitted(each.stack, part.emitted_line if each is records[-1] else 0)
@@ -183,14 +178,23 @@ def _read(part: RecordedPart, *, sites: int, servers: int, clock_factor: int) ->
             yield Changed(each.path, TimeValue(time.kind, time.ns // factor), each.stack)
         else:
             _require(type(each) is not Received or 1 <= each.line <= part.line, "a message that has not come")
-            _require(type(each) is not EntriesChanged or each.kept >= 0, "a negative number of entries")
             yield each
 
 
-def _sites_in(record: Record) -> tuple[int, ...]:
-    if type(record) is HeldLock:
-        return (*record.taken, *record.now, *([] if record.left == NO_SITE else [record.left]))
-    return getattr(record, "stack", ())
+def _check_record(record: Record, sites: int, servers: int) -> None:
+    if type(record) is Ran:  # most records
+        _require(0 <= record.site < sites and 1 <= record.depth <= DEEPEST, "a statement that does not exist")
+        return
+    stack: Iterable[int] = getattr(record, "stack", ())
+    match record:
+        case Turn():
+            _require(0 <= record.server < servers and record.incarnation > 0, "a turn of no server")
+        case EntriesChanged():
+            _require(record.kept >= 0, "a negative number of entries")
+        case HeldLock():
+            stack = (*record.taken, *record.now, *([] if record.left == NO_SITE else [record.left]))
+    for site in stack:
+        _require(0 <= site < sites, "a statement that does not exist")
 
 
 def _require(holds: bool, otherwise: str) -> None:
