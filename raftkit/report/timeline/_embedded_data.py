@@ -77,11 +77,6 @@ def _exact(line: bytes) -> bytes:
     return json.dumps(event, ensure_ascii=False, separators=(",", ":")).encode("utf-8", "replace")
 
 
-def packed_reading(events: Sequence[Event]) -> str:
-    """Return the words for events and the states that messages show, as base64 of gzip of JSON."""
-    return _pack(json.dumps(read_for_page(events), separators=(",", ":")).encode())
-
-
 def packed_past(events: Sequence[Event], shown: Mapping[str, Any]) -> str:
     """Return which events could have influenced the failure, as base64 of gzip; empty when the result does not say."""
     evidence = _evidence(shown)
@@ -166,8 +161,8 @@ _FIELDS = (
 """What the script calls the values that ``_values`` returns."""
 
 
-def read_for_page(events: Sequence[Event]) -> dict[str, Any]:
-    """Return the words of each event, and each change of a server's state."""
+def packed_reading(events: Sequence[Event]) -> str:
+    """Return the words of each event, and each change of a server's state, as base64 of gzip of JSON."""
     history, clerks = TraceHistory(events), CallReader()  # a history leaves out the calls of clerks
     has_clerks = any(type(event) is TestBegan and event.clerks for event in events[:1])
     servers = history.size if has_clerks else sys.maxsize
@@ -190,13 +185,14 @@ def read_for_page(events: Sequence[Event]) -> dict[str, Any]:
         sentences.append(texts.setdefault(sentence, len(texts)))
         labels.append(texts.setdefault(label, len(texts)))
         states.add(number, event, call, handling)
-    return {
+    reading = {
         "texts": list(texts),
         "sentences": sentences,
         "labels": labels,
         "methods": list(methods.items()),
         "changes": states.changes,
     }
+    return _pack(json.dumps(reading, separators=(",", ":")).encode())
 
 
 class _States:

@@ -35,7 +35,6 @@ LARGEST = 1 << 63
 UNRECORDED: Any = object()
 """Stands for a value that is no scalar."""
 _NUMBERS = frozenset({int, bool})
-_SEQUENCES = (list, tuple, deque)
 _INERT = frozenset({int, bool, float, str, type(None), LocalPeer})
 """Objects of these types have no recorded fields, and no code of the implementation notices when they are freed."""
 
@@ -115,7 +114,7 @@ class ClassLayout:
             for name, each in public.items()
             if not name.isupper() and scalar(each) is not UNRECORDED
         }
-        bases = () if self._names else (*_SEQUENCES, dict, set, frozenset)
+        bases = () if self._names else (list, tuple, deque, dict, set, frozenset)
         self.container: Any = next((base for base in bases if issubclass(kind, base)), None)
 
     def fields(self, value: Any) -> dict[Any, Any]:
