@@ -30,7 +30,6 @@ from raftkit.worlds.go._build import run_build
 from raftkit.worlds.go._cache import BuildInputs, build_from_one_source, name_for, own_source
 from raftkit.worlds.go._flags import NOT_OPTIMIZED, program_flags
 from raftkit.worlds.go._go_command import build_folder, build_settings, cache, locked, run_go
-from raftkit.worlds.go._gob_caches import share_gob_engines
 from raftkit.worlds.go._patched_stdlib import check_toolchain, patch_virtual_time
 from raftkit.worlds.go._refusals import compiler_errors, lacks_module
 from raftkit.worlds.go._replacements import Replacements
@@ -59,7 +58,7 @@ def go_test_warnings(source: GoSource) -> tuple[BehaviourWarning, ...]:
 
 
 def _kept_or_asked(source: GoSource, vet: bool, inputs: BuildInputs) -> tuple[BehaviourWarning, ...]:
-    is_for_gotest, source = source.with_tests, replace(source, with_tests=True)
+    source = replace(source, with_tests=True)
     inputs.add(source.inputs())
     toolchain = toolchain_for(source.root)
     key = name_for(source, vet, build_settings(toolchain), toolchain.settings, own_source(), inputs.states)
@@ -70,19 +69,19 @@ def _kept_or_asked(source: GoSource, vet: bool, inputs: BuildInputs) -> tuple[Be
             return msgspec.json.decode(kept.read_bytes(), type=tuple[BehaviourWarning, ...])
         with build_folder() as folder:
             checks = toolchain.flags.get("vet", "") if vet else "off"
-            behaviour_warnings = _ask(source.survey(folder, inputs), f"-vet={checks}", is_for_gotest)
+            behaviour_warnings = _ask(source.survey(folder, inputs), f"-vet={checks}")
         inputs.check()
         kept.write_bytes(msgspec.json.encode(behaviour_warnings))
     return behaviour_warnings
 
 
-def _ask(survey: Survey, vet: str, is_for_gotest: bool) -> tuple[BehaviourWarning, ...]:
-    behaviour_warnings, compile_tests = [], partial(_compile, survey, is_for_gotest=is_for_gotest)
+def _ask(survey: Survey, vet: str) -> tuple[BehaviourWarning, ...]:
+    behaviour_warnings = []
     if _can_build_as_the_user(survey):
-        if vet == "-vet=" and _is_cleared_by_vet(survey, is_for_gotest=is_for_gotest):
+        if vet == "-vet=" and _is_cleared_by_vet(survey):
             return ()
         seen, options, settings = _build_of_the_user(survey, "plain")
-        if not (said := compile_tests(seen, [vet, *options], settings)):
+        if not (said := _compile(survey, seen, [vet, *options], settings)):
             return ()
         if complaints := read_vet_complaints(said, survey.root):
             return (vet_warning(complaints),)
@@ -92,7 +91,8 @@ def _ask(survey: Survey, vet: str, is_for_gotest: bool) -> tuple[BehaviourWarnin
         return tuple(behaviour_warnings)
     # Go has not come as far as vet. With raftkit's go.mod it may.
     seen, mod = survey.overlay(survey.folder)
-    if complaints := read_vet_complaints(compile_tests(seen, [vet, "-modfile", str(mod)], {}), survey.root):
+    said = _compile(survey, seen, [vet, "-modfile", str(mod)], {})
+    if complaints := read_vet_complaints(said, survey.root):
         behaviour_warnings.append(vet_warning(complaints))
     return tuple(behaviour_warnings)
 
@@ -113,7 +113,7 @@ def _can_build_as_the_user(survey: Survey) -> bool:
     )
 
 
-def _is_cleared_by_vet(survey: Survey, *, is_for_gotest: bool) -> bool:
+def _is_cleared_by_vet(survey: Survey) -> bool:
     """Whether ``go vet`` proves that ``go test`` would accept the package."""
     toolchain, checks = survey.toolchain, _usual_checks(survey.toolchain)
     if survey.isolate or toolchain.plain_flags or not checks:
@@ -122,7 +122,7 @@ def _is_cleared_by_vet(survey: Survey, *, is_for_gotest: bool) -> bool:
     if any(map(needs_compiler, texts)) or source_files(survey.package, "*.s"):
         return False
     seen, options, settings = _build_of_the_user(survey, "vet")
-    _, flags = _build_flags(survey, seen, is_for_gotest=is_for_gotest)
+    _, flags = _build_flags(survey, seen)
     arguments = [*flags, *options, _package_argument(survey)]
     survey.list_build(["-test", *arguments], seen, settings)
     return run_go([toolchain.go, "vet", *checks, *arguments], survey.root, settings) == (0, "")
@@ -156,12 +156,10 @@ def _build_of_the_user(survey: Survey, step: str) -> tuple[Replacements, list[st
     return Replacements(folder), options, settings
 
 
-def _compile(
-    survey: Survey, seen: Replacements, options: list[str], settings: dict[str, str], *, is_for_gotest: bool
-) -> str:
+def _compile(survey: Survey, seen: Replacements, options: list[str], settings: dict[str, str]) -> str:
     """Compile and vet the package's tests; return what Go says if it refuses them."""
     toolchain, program = survey.toolchain, str(survey.folder / "tests")
-    clock, flags = _build_flags(survey, seen, is_for_gotest=is_for_gotest)
+    clock, flags = _build_flags(survey, seen)
     command = [toolchain.go, "test", "-c", *flags, *options, "-o", program, _package_argument(survey)]
     library = seen.below(toolchain.root / "src") if survey.isolate else None
     code, said = run_build(command, survey, seen, clock, library, settings=settings)
@@ -172,11 +170,9 @@ def _package_argument(survey: Survey) -> str:
     return f"./{survey.package.relative_to(survey.root).as_posix()}"
 
 
-def _build_flags(survey: Survey, seen: Replacements, *, is_for_gotest: bool) -> tuple[Clock, list[str]]:
+def _build_flags(survey: Survey, seen: Replacements) -> tuple[Clock, list[str]]:
     """Return the clock and the flags with which a build finds Go's library compiled."""
     clock = _use_compiled_library(survey, seen)
-    if is_for_gotest and clock is Clock.VIRTUAL:
-        share_gob_engines(seen, survey.toolchain, race=False)  # gotest has compiled this gob already
     return clock, [*program_flags(survey.toolchain, clock), NOT_OPTIMIZED, "-overlay", str(seen.save())]
 
 

@@ -307,11 +307,12 @@ func (f *part) lookAtColumn(t *Thread, column *part, v reflect.Value) {
 
 func (f *part) lookAtEntries(t *Thread, v reflect.Value) {
 	first := f.readEntries(v)
+	hasSameFirst := first == f.first // this takes longer than comparing two terms
 	kept := 0
-	if first == f.first {
-		kept = commonLength(terms, f.terms)
+	for hasSameFirst && kept < min(len(terms), len(f.terms)) && terms[kept] == f.terms[kept] {
+		kept++
 	}
-	if f.isKnown && first == f.first && kept == len(terms) && kept == len(f.terms) {
+	if f.isKnown && hasSameFirst && kept == len(terms) && kept == len(f.terms) {
 		return
 	}
 	if f.path == "msgs" && len(terms) > len(f.terms) {
@@ -326,17 +327,6 @@ func (f *part) lookAtEntries(t *Thread, v reflect.Value) {
 	}
 	p.value(first)
 	p.stack(t)
-}
-
-// commonLength returns how many terms two logs share at their beginning.
-func commonLength(a []int64, b []int64) int {
-	count := min(len(a), len(b))
-	for i, term := range a[:count] {
-		if term != b[i] {
-			return i
-		}
-	}
-	return count
 }
 
 // post notes that the statement under way has added a message to the outbox.
