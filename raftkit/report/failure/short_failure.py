@@ -230,7 +230,7 @@ class _Rows:
         yield from self.text("seen", seen_before_hint(failure), min(detail.prose, LONGEST_HEAD))
         yield from self.text(label, text, detail.cause)
         yield from self.text("hint", added_hint(failure), detail.cause)
-        yield from self.text("basis", failure.witness, detail.prose)
+        yield from self.text("grounds", failure.witness, detail.prose)
         yield from self.text("crash", failure.crash, detail.prose)
         yield from self.text("pause", failure.pause.text if failure.pause else "", detail.prose)
 
@@ -243,7 +243,7 @@ class _Rows:
             ):  # the later `try` is about the finding
                 yield from self.text("try", with_argument(failure.advice, self.argument), LONGEST_CAUSE)
             yield from self.text("finding", f"{NOT_THE_CAUSE}: {finding.text}", detail.cause)
-            yield from self.text("basis", finding.witness, detail.prose)
+            yield from self.text("grounds", finding.witness, detail.prose)
         shown = finding or failure
         code = shown.code and around_marked(shown.code, detail.source)
         yield from code_lines(code, self.spec, self.label("code"), self.width)
