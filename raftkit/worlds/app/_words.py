@@ -75,6 +75,8 @@ def _parts_of(value: Any) -> Iterable[Any]:
         return value
     if hasattr(type(value), "SerializePartialToString"):  # a message of protobuf
         return (value.SerializePartialToString(),)
+    if str(type(value).__module__).startswith("raftkit."):
+        return ()  # a simulated channel, socket or lock leads to the whole simulation, which knows every word
     return attributes_of(value).values()
 
 

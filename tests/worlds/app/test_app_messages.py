@@ -8,6 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from raftkit.simulator import Wait
 from raftkit.worlds.app._http import served_bytes, split_message, to_bytes
 from raftkit.worlds.app._network import AppReply, AppRequest, host_and_port
 from raftkit.worlds.app._views import request_view, title_of
@@ -27,6 +28,11 @@ def test_a_command_is_found_again_in_an_entry_of_any_form(command, beside):
     assert word.isalnum()
     for entry in beside + word + beside, (3, {word: 1}), pickle.dumps([word]), Slotted(1, json.dumps([word])):
         assert command_of(find_word(entry)) == command
+
+
+def test_the_search_for_a_word_does_not_enter_raftkits_objects():
+    assert find_word(Slotted(1, Slotted(1, WORD))) == WORD
+    assert find_word(Slotted(1, Wait(WORD))) is None
 
 
 @pytest.mark.parametrize("damaged", ["rk1n3x10", "rk1n2xab", "rk1h2xzz", "rk1h2xc1"])
