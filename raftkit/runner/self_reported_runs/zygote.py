@@ -1,6 +1,5 @@
 """The zygote for whole runs, which has imported the harness, and what each of its processes does."""
 
-import gc
 import pickle
 
 import msgspec
@@ -18,7 +17,6 @@ from raftkit.worlds.sandbox import Payload, SpawnRequest, child, forbid_processe
 
 def serve(order: SpawnRequest, link: ChildPipe) -> None:
     """Make one run, and answer."""
-    gc.disable()
     child.start_pulse(progress.progress, link)
     forbid_processes()
     assignment = pickle.loads(link.receive().data)

@@ -8,6 +8,7 @@ import faulthandler
 import os
 import signal
 import traceback
+from collections.abc import Callable
 from typing import NoReturn
 
 from raftkit.support.processes.fork import highest_descriptor
@@ -22,17 +23,18 @@ from raftkit.worlds.sandbox._spawn_request import (
     SpawnFailed,
     SpawnRequest,
 )
-from raftkit.worlds.sandbox.child import Serve
 from raftkit.worlds.sandbox.isolation import Level
 
 REQUESTS, ANSWERS, FAULTS = 3, 4, 5
 """Descriptors of the world's process; it has these and the usual three."""
 LIFELINE = 6
 """A pipe from the keeper, which the world's process has only until it is locked in."""
+Serve = Callable[[SpawnRequest, ChildPipe], None]
+"""What a Python process does once it is isolated."""
 
 
-def supervise(order: SpawnRequest, level: Level, descriptors: list[int], serve: Serve) -> NoReturn:
-    """Start the world's process, and report its start and its end."""
+def supervise(order: SpawnRequest, level: Level, descriptors: list[int], serve: Serve | None) -> NoReturn:
+    """Start the world's process, and report its start and its end. A program in another language needs no ``serve``."""
     requests, answers, teller, faults, output = descriptors
     try:
         signal.signal(signal.SIGCHLD, signal.SIG_DFL)
@@ -42,8 +44,13 @@ def supervise(order: SpawnRequest, level: Level, descriptors: list[int], serve: 
             lifeline, _ = os.pipe()  # the other end stays open until the keeper ends
             os.set_blocking(lifeline, False)
             pid = os.fork()
+            if pid == 0 and order.tools is not None:
+                stdout = output if order.command and order.command.joins_output else answers
+                streams = {0: requests, 1: stdout, 2: output, LIFELINE: lifeline}
+                _become_program(order, level, streams if order.command is None else streams | {3: faults})
             if pid == 0:
-                _live(order, level, serve, requests, answers, faults, output, lifeline)
+                pipes = {REQUESTS: requests, ANSWERS: answers, FAULTS: faults, LIFELINE: lifeline}
+                _become_world(order, level, pipes | {1: output, 2: output}, serve)
             for descriptor in (requests, answers, faults, output, lifeline):
                 os.close(descriptor)
             _tell(teller, ProcessSpawned(pid))
@@ -77,29 +84,13 @@ def _end_orphans() -> None:
             os.wait()
 
 
-def _live(
-    order: SpawnRequest,
-    level: Level,
-    serve: Serve,
-    requests: int,
-    answers: int,
-    faults: int,
-    output: int,
-    lifeline: int,
+def _become_world(
+    order: SpawnRequest, level: Level, descriptors: dict[int, int], serve: Serve | None
 ) -> NoReturn:
-    """Become the world's process."""
-    if order.tools is not None:
-        usual = {
-            0: requests,
-            1: output if order.command and order.command.joins_output else answers,
-            2: output,
-            LIFELINE: lifeline,
-        }
-        become_program(order, level, usual if order.command is None else usual | {3: faults})
+    """Become the process of a Python world."""
     try:
-        _hold(
-            {REQUESTS: requests, ANSWERS: answers, FAULTS: faults, LIFELINE: lifeline, 1: output, 2: output}
-        )
+        assert serve is not None
+        _hold(descriptors)
         link = ChildPipe(REQUESTS, ANSWERS, ToChild)
         try:
             faulthandler.enable(file=FAULTS, all_threads=True)
@@ -114,7 +105,7 @@ def _live(
         os._exit(0)
 
 
-def become_program(order: SpawnRequest, level: Level, descriptors: dict[int, int]) -> NoReturn:
+def _become_program(order: SpawnRequest, level: Level, descriptors: dict[int, int]) -> NoReturn:
     """Become a program in another language, locked in like a world."""
     try:
         _hold(descriptors)

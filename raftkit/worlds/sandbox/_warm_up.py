@@ -1,12 +1,14 @@
 """What the zygote does beforehand, so that the worlds forked from it need not: imports and compilation."""
 
 import contextlib
+import gc
 import hashlib
 import os
 import resource
+import sys
 import time
 from collections.abc import Iterator, Sequence
-from functools import lru_cache
+from functools import cache, lru_cache
 from pathlib import Path
 from stat import S_ISREG
 
@@ -14,6 +16,7 @@ from raftkit.contract import Location, app_files, is_app_adapter
 from raftkit.course.import_statements import read_imports
 from raftkit.model import Instrumentation
 from raftkit.simulator import STUB_MODULES, compile_source, forget_code
+from raftkit.support.processes.frames import decoder_for
 from raftkit.worlds.messages import (
     Answer,
     CreateServer,
@@ -24,6 +27,9 @@ from raftkit.worlds.messages import (
     RpcRequest,
 )
 from raftkit.worlds.python import PythonWorld
+from raftkit.worlds.sandbox._messages import ToChild
+from raftkit.worlds.sandbox._root_filesystem import code_paths
+from raftkit.worlds.sandbox._spawn_request import SpawnRequest
 
 _FILE = Path(__file__).with_name("_warm_up_raft.py")
 SERVERS = 2
@@ -38,8 +44,27 @@ COMPILE_BYTES = 2**31
 """The limits for compiling an untrusted file that has not been checked yet."""
 
 
-def warm_up() -> None:
+def prepare_for(order: SpawnRequest) -> None:
+    """Do all that the forks for an order have in common."""
+    _warm_up()
+    others = [*(half.path for half in order.service), *_warm_up_app(order.path)]
+    _compiler.compile(order.path, order.roots, order.instrument, others)
+    # This looks at every module. In a fork, that would copy most pages of the zygote's memory.
+    STUB_MODULES.begin(order.location.all_roots)
+
+
+@cache
+def _warm_up() -> None:
     """Import, compile and cache what every implementation needs; leaves nothing else behind."""
+    sys.dont_write_bytecode = True
+    _run_empty_implementation()
+    code_paths.cache_clear()  # the imports have loaded more C libraries
+    code_paths()
+    decoder_for(ToChild)
+    gc.freeze()
+
+
+def _run_empty_implementation() -> None:
     world = PythonWorld(Location(_FILE, (_FILE.parent,), "warm_raft"), "warm")
     for server in range(SERVERS):
         world.send(CreateServer(server, server, 1, SERVERS, b"", b""))
@@ -62,7 +87,7 @@ def warm_up() -> None:
 
 
 @lru_cache(maxsize=1)
-def warm_up_app(adapter: str) -> tuple[str, ...]:
+def _warm_up_app(adapter: str) -> tuple[str, ...]:
     """Import the packages of an app, and return its files; nothing for any other implementation."""
     if not is_app_adapter(Path(adapter)):
         return ()
@@ -98,6 +123,7 @@ class Compiler:
         if path != self._implementation:
             forget_code({file for file, _, _ in self._seen})
             self._seen.clear()
+            gc.collect()  # the zygote collects at no other time
             self._implementation, self._waiting = path, []
         began = time.monotonic()
         imported = [path]
@@ -113,7 +139,7 @@ class Compiler:
             file = waiting.pop()
             source = _read(file)
             if source is not None and self._is_new(file, source, instrument):
-                waiting += imported_files(file, source, roots)
+                waiting += _imported_files(file, source, roots)
 
     def _is_new(self, path: str, source: bytes, instrument: Instrumentation) -> bool:
         """Compile a file unless that was tried before; say whether it is ready now and was not."""
@@ -127,6 +153,9 @@ class Compiler:
         return True
 
 
+_compiler = Compiler()
+
+
 def _read(path: str) -> bytes | None:
     """A file's text, if it is an ordinary file that is not too long."""
     try:
@@ -136,7 +165,7 @@ def _read(path: str) -> bytes | None:
         return None
 
 
-def imported_files(path: str, source: bytes, roots: Sequence[str]) -> Iterator[str]:
+def _imported_files(path: str, source: bytes, roots: Sequence[str]) -> Iterator[str]:
     """Yield the files in ``roots``, and beside a file that imports from its own package, that its imports may mean."""
     for imported in read_imports(source.decode(errors="replace")):
         level, parts = imported.level, imported.parts

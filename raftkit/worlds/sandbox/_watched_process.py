@@ -63,9 +63,9 @@ class WatchedProcess(ABC):
         self._poll.register(answers, select.POLLIN)
         self.cpu_seconds = 0.0
         self.progress = 0
-        self._beaten = self._looked = time.monotonic()
+        self._beaten = time.monotonic()
         self._first = self._beat_sample = sample_of(pid) or ProcessSample()
-        self._watch = make_watchdog(self._looked, self._first)
+        self._watch = make_watchdog(self._beaten, self._first)
 
     @abstractmethod
     def end(self) -> CrashOutput:
@@ -118,8 +118,7 @@ class WatchedProcess(ABC):
     def _look(self) -> None:
         """Look at the child from outside."""
         self.progress += 1
-        self._looked = now = time.monotonic()
-        strike = self._watch.look(now, sample_of(self._pid))
+        strike = self._watch.look(time.monotonic(), sample_of(self._pid))
         if strike is not None:
             raise self._struck(str(strike.value))
 

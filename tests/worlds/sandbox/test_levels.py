@@ -1,5 +1,7 @@
 """How far one can be locked in: each level holds what it says."""
 
+import subprocess
+import sys
 import time
 from contextlib import closing
 from functools import partial
@@ -113,7 +115,7 @@ def test_an_answer_is_progress_although_the_watch_has_just_looked():
 
     from raftkit.worlds.sandbox._watched_process import WatchedProcess
 
-    process = Mock(progress=0, _beaten=time.monotonic() - 1, _looked=time.monotonic() + 60)
+    process = Mock(progress=0, _beaten=time.monotonic() - 1)
     WatchedProcess._begin(process)
     process._moved.assert_called_once()
 
@@ -161,3 +163,10 @@ def test_both_halves_of_a_service_can_be_loaded(level, tmp_path):
         assert [type(output) for output in world.run_until(100_000_000).outputs] == [Answer]
     finally:
         world.close()
+
+
+@pytest.mark.slow
+def test_the_zygote_begins_without_the_python_world():
+    """Each process of a Go lab begins as a fork of it, which takes longer the more it has imported."""
+    code = "import sys, raftkit.worlds.sandbox.zygote; sys.exit('raftkit.worlds.python' in sys.modules)"
+    assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0
