@@ -13,7 +13,7 @@ change nothing else: the world stops at the same moments with the same other out
 """
 
 from enum import StrEnum
-from typing import Any, Literal, Protocol
+from typing import Annotated, Any, Literal, Protocol
 
 import msgspec
 
@@ -21,8 +21,17 @@ from raftkit.course.testers import OWN_TESTER, Tester
 from raftkit.model import OptionalParts, seconds
 from raftkit.model.evidence import RaisedException
 from raftkit.model.files import FileChange, FolderImage
-from raftkit.model.injected_pauses import LastPause, PlaceKind
+from raftkit.model.injected_pauses import LONGEST_PAUSE_NS, LastPause, PlaceKind
 from raftkit.simulator import DrawPlaces
+
+# The bounds of the fields that a world sends. The decoder enforces them if that world is in another process.
+_BOUND = 1 << 62
+Number = Annotated[int, msgspec.Meta(gt=-_BOUND, lt=_BOUND)]
+Size = Annotated[int, msgspec.Meta(ge=0, lt=_BOUND)]
+Name = Annotated[str, msgspec.Meta(max_length=1_000)]
+LONGEST_TEXT = 20_000
+"""The Python world clips its texts at less than half of that."""
+Text = Annotated[str, msgspec.Meta(max_length=LONGEST_TEXT)]
 
 
 class _Message(msgspec.Struct, frozen=True, gc=False):
@@ -290,7 +299,7 @@ class NamesGiven(_Message, frozen=True, tag="NamesGiven", gc=False):
 
     server: int
     incarnation: int
-    names: dict[str, str]
+    names: dict[Name, str]
     first_index: int | None = None
 
 
@@ -316,7 +325,7 @@ class AppStarted(_Message, frozen=True, tag="AppStarted", gc=False):
 
     server: int
     incarnation: int
-    variables: str
+    variables: Text
     commit_offset: int
     seeks_saved_state: bool
     term: int
@@ -339,7 +348,7 @@ class AppEntryLost(_Message, frozen=True, tag="AppEntryLost", gc=False):
     server: int
     incarnation: int
     position: int
-    command: str
+    command: Text
 
 
 class AppCompacted(_Message, frozen=True, tag="AppCompacted", gc=False):
@@ -362,7 +371,7 @@ class AppWarning(_Message, frozen=True, tag="AppWarning", gc=False):
 
     server: int
     incarnation: int
-    text: str
+    text: Text
 
 
 class SetUpMistake(_Message, frozen=True, tag="SetUpMistake", gc=False):
@@ -374,21 +383,21 @@ class SetUpMistake(_Message, frozen=True, tag="SetUpMistake", gc=False):
     server: int
     incarnation: int
     is_certain: bool
-    message: str
-    where: str
-    found: str
-    advice: str
+    message: Text
+    where: Text
+    found: Text
+    advice: Text
 
 
 class RpcRequest(_Message, frozen=True, tag="RpcRequest", gc=False):
     """Server ``source`` calls ``method`` of server ``target``. ``view`` (MessagePack) is for people;
     empty when ``args`` are MessagePack themselves. Only a message on an app's TCP socket has a ``connection``."""
 
-    call: int
+    call: Number
     source: int
     incarnation: int
     target: int
-    method: str
+    method: Name
     args: bytes
     view: bytes
     connection: int = 0
@@ -433,10 +442,10 @@ class ApplyMessage(_Message, frozen=True, tag="ApplyMessage", gc=False):
 
     server: int
     incarnation: int
-    index: int
+    index: Number
     command: bytes | None = None
     snapshot: bytes | None = None
-    term: int = 0
+    term: Number = 0
 
 
 class LateApply(_Message, frozen=True, tag="LateApply", gc=False):
@@ -444,7 +453,7 @@ class LateApply(_Message, frozen=True, tag="LateApply", gc=False):
 
     server: int
     incarnation: int
-    index: int
+    index: Number
 
 
 class SnapshotFieldLacking(_Message, frozen=True, tag="SnapshotFieldLacking", gc=False):
@@ -461,8 +470,8 @@ class StartSeen(_Message, frozen=True, tag="StartSeen", gc=False):
     server: int
     incarnation: int
     command: bytes
-    index: int
-    term: int
+    index: Number
+    term: Number
     is_accepted: bool
 
 
@@ -471,10 +480,10 @@ class ApplySeen(_Message, frozen=True, tag="ApplySeen", gc=False):
 
     server: int
     incarnation: int
-    index: int
+    index: Number
     command: bytes | None = None
-    snapshot_size: int = 0
-    term: int = 0
+    snapshot_size: Size = 0
+    term: Number = 0
 
 
 class SnapshotSeen(_Message, frozen=True, tag="SnapshotSeen", gc=False):
@@ -482,8 +491,8 @@ class SnapshotSeen(_Message, frozen=True, tag="SnapshotSeen", gc=False):
 
     server: int
     incarnation: int
-    index: int
-    size: int
+    index: Number
+    size: Size
     checksum: int
 
 
@@ -541,8 +550,8 @@ class LogLine(_Message, frozen=True, tag="LogLine", gc=False):
 
     server: int
     incarnation: int
-    topic: str
-    text: str
+    topic: Text
+    text: Text
     fields: bytes = b"\x80"
     is_breakpoint: bool = False
     at_ns: int | None = None
@@ -564,13 +573,13 @@ class LockHeld(_Message, frozen=True, tag="LockHeld", gc=False):
 
     server: int
     incarnation: int
-    lock: str
-    holder: str
-    over: str
-    waiter: str
-    waited_ns: int
-    holder_stack: str
-    waiter_stack: str
+    lock: Text
+    holder: Text
+    over: Text
+    waiter: Text
+    waited_ns: Number
+    holder_stack: Text
+    waiter_stack: Text
 
 
 class HeldAtPlace(_Message, frozen=True, tag="HeldAtPlace", gc=False):
@@ -578,11 +587,11 @@ class HeldAtPlace(_Message, frozen=True, tag="HeldAtPlace", gc=False):
 
     server: int
     incarnation: int
-    place: int
+    place: Number
     operation: PlaceKind
-    pause_ns: int
+    pause_ns: Annotated[int, msgspec.Meta(ge=0, le=LONGEST_PAUSE_NS)]
     is_in_gap: bool
-    site: str
+    site: Text
 
 
 class Polls(_Message, frozen=True, tag="Polls", gc=False):
@@ -590,7 +599,7 @@ class Polls(_Message, frozen=True, tag="Polls", gc=False):
 
     server: int
     incarnation: int
-    place: str
+    place: Text
 
 
 class Answer(_Message, frozen=True, tag="Answer", gc=False):
@@ -626,18 +635,18 @@ class ServerRaised(_Message, frozen=True, tag="ServerRaised", gc=False):
     server: int
     incarnation: int
     verdict: str
-    kind: str
-    summary: str
-    place: str
-    details: str
-    expected: str = ""
-    advice: str = ""
-    observed: str = ""
+    kind: Name
+    summary: Text
+    place: Text
+    details: Text
+    expected: Text = ""
+    advice: Text = ""
+    observed: Text = ""
     by_disk: bool = False
     lacks_snapshots: bool = False
     exception: RaisedException | None = None
     accesses: tuple[RaceAccess, ...] = ()
-    variant: str = ""
+    variant: Text = ""
 
 
 class SourceLoaded(_Message, frozen=True, tag="SourceLoaded", gc=False):

@@ -1,6 +1,6 @@
 """Validates what passes from a sandboxed world to the judge.
 
-The decoder has checked the types. Here every field is compared with what the judge itself has sent and
+The decoder has checked the types and their bounds. Here the fields are compared with what the judge has sent and
 counted: which servers exist, in which incarnation, which calls wait for an answer, and what time it is.
 The Python world keeps these rules by itself. So a violation comes from the implementation's code, which
 controls the process and its pipe.
@@ -13,8 +13,8 @@ import msgspec
 
 from raftkit.contract import FIRST_INDEXES, PAPER_FIELDS, PAPER_METHODS
 from raftkit.model import MOST_DRIFT_PPM, Verdict
-from raftkit.model.injected_pauses import LONGEST_PAUSE_NS
 from raftkit.worlds.messages import (
+    LONGEST_TEXT,
     Answer,
     AppCommandTooLarge,
     AppCompacted,
@@ -32,14 +32,10 @@ from raftkit.worlds.messages import (
     FailReads,
     FailSave,
     FolderChanged,
-    HeldAtPlace,
     Invoke,
-    LateApply,
-    LockHeld,
     LogLine,
     NamesGiven,
-    NumberDrawn,
-    Polls,
+    Number,
     ReadRefused,
     Recorded,
     Role,
@@ -50,7 +46,7 @@ from raftkit.worlds.messages import (
     Segment,
     ServerRaised,
     SetUpMistake,
-    SnapshotFieldLacking,
+    Size,
     SnapshotSeen,
     SourceLoaded,
     StartSeen,
@@ -60,13 +56,8 @@ from raftkit.worlds.messages import (
 )
 from raftkit.worlds.sandbox._messages import Advanced
 
-LONGEST_NAME = 1_000
-"""Characters of a method's name, a topic, a kind."""
-LONGEST_TEXT = 20_000
-"""Characters of any other text; the Python world clips its own at less than half of that."""
 MOST_OUTPUTS = 100_000
 """What one stop of the world can bring; a step of a server brings one or two."""
-_NUMBER = 1 << 62
 BLAME = frozenset({Verdict.CRASHED, Verdict.BUSY, Verdict.DEADLOCKED, Verdict.FAILED})
 """How a server may break; none of them is a pass."""
 _ANSWERS: dict[str, Callable[[bytes], Any]] = {
@@ -74,9 +65,9 @@ _ANSWERS: dict[str, Callable[[bytes], Any]] = {
     for name, shape in {
         "CreateServer": None,
         "Snapshot": None,
-        "Start": tuple[int, int, bool],
-        "GetState": tuple[int, bool],
-        "read_index": Annotated[int, msgspec.Meta(ge=0, lt=_NUMBER)] | None,
+        "Start": tuple[Number, Number, bool],
+        "GetState": tuple[Number, bool],
+        "read_index": Size | None,
         "change_members": bool,
         "get_members": tuple[list[int], list[int], list[int]],
         "transfer_leadership": None,
@@ -92,6 +83,7 @@ _SENDERS: dict[type, tuple[Role, ...]] = {
     **dict.fromkeys((NamesGiven, Declared, SaveDone, FolderChanged), (Role.RAFT, Role.KV_SERVER)),
 }
 """The outputs that not every machine can have."""
+_OF_APPS = (AppStarted, AppCompacted, AppLogCut, AppEntryLost, AppCommandTooLarge, AppWarning, SetUpMistake)
 
 
 class InvalidOutput(Exception):
@@ -118,35 +110,14 @@ class OutputValidator:
             Declared: self._declared,
             ConnectLost: self._connecting,
             Segment: self._connecting,
-            **dict.fromkeys(
-                (
-                    AppStarted,
-                    AppCompacted,
-                    AppLogCut,
-                    AppEntryLost,
-                    AppCommandTooLarge,
-                    AppWarning,
-                    SetUpMistake,
-                ),
-                self._of_app,
-            ),
+            **dict.fromkeys(_OF_APPS, self._of_app),
             RpcRequest: self._request,
             RpcReply: self._reply,
             ApplyMessage: self._apply,
-            LateApply: self._late_apply,
-            SnapshotFieldLacking: self._from_server,
-            StartSeen: self._start_seen,
-            ApplySeen: self._apply_seen,
-            SnapshotSeen: self._snapshot_seen,
-            SaveDone: self._from_server,
             FolderChanged: self._folder_changed,
             SaveRefused: self._save_failed,
             ReadRefused: self._read_failed,
-            NumberDrawn: self._from_server,
             LogLine: self._log,
-            LockHeld: self._lock_held,
-            HeldAtPlace: self._held,
-            Polls: self._polls,
             Answer: self._answer,
             ServerRaised: self._raised,
             SourceLoaded: self._recording,
@@ -193,7 +164,7 @@ class OutputValidator:
         if len(stopped.outputs) > MOST_OUTPUTS:
             raise InvalidOutput(f"{len(stopped.outputs)} messages at once")
         for output in stopped.outputs:
-            self._checks[type(output)](output)
+            self._checks.get(type(output), self._from_server)(output)
 
     # -- one message each ----------------------------------------------------
 
@@ -202,7 +173,7 @@ class OutputValidator:
         if (output.first_index or 0) not in FIRST_INDEXES:
             raise InvalidOutput(f"a first index of {output.first_index}")
         for own, papers in output.names.items():
-            if papers not in PAPER_METHODS + PAPER_FIELDS or len(own) > LONGEST_NAME:
+            if papers not in PAPER_METHODS + PAPER_FIELDS:
                 raise InvalidOutput(f"a name {own[:60]!r} for {papers[:60]!r}")
 
     def _declared(self, output: Declared) -> None:
@@ -210,20 +181,10 @@ class OutputValidator:
         if not 0 <= (output.parts.lease_drift_ppm or 0) <= MOST_DRIFT_PPM:
             raise InvalidOutput(f"a lease for clocks that drift by {output.parts.lease_drift_ppm} ppm")
 
-    def _of_app(
-        self,
-        output: AppStarted
-        | AppCompacted
-        | AppLogCut
-        | AppEntryLost
-        | AppCommandTooLarge
-        | AppWarning
-        | SetUpMistake,
-    ) -> None:
+    def _of_app(self, output: ToHarness) -> None:
         if not self._is_app:
             raise InvalidOutput(f"{type(output).__name__}, although it is no app")
         self._from_server(output)
-        self._text(*(each for each in msgspec.structs.astuple(output) if type(each) is str))
 
     def _connecting(self, output: ConnectLost | Segment) -> None:
         if not self._is_app or not 0 <= output.target < self._servers:
@@ -236,12 +197,12 @@ class OutputValidator:
             raise InvalidOutput(
                 f"a call to server {output.target}, but there are only {self._servers} servers"
             )
-        if not self._last_call < output.call < _NUMBER:
+        if output.call <= self._last_call:
             raise InvalidOutput(
                 f"call number {output.call} came after {self._last_call}, but each must have a higher number"
             )
         self._last_call = output.call
-        if output.method.startswith("_") or len(output.method) > LONGEST_NAME:
+        if output.method.startswith("_"):
             raise InvalidOutput(f"a call of {output.method[:60]!r}")
 
     def _reply(self, output: RpcReply) -> None:
@@ -255,28 +216,6 @@ class OutputValidator:
         self._from_server(output)
         if (output.command is None) == (output.snapshot is None):
             raise InvalidOutput("an ApplyMsg with both a command and a snapshot, or with neither")
-        self._number(output.index, "a log index")
-        self._number(output.term, "a term")
-
-    def _late_apply(self, output: LateApply) -> None:
-        self._from_server(output)
-        self._number(output.index, "a log index")
-
-    def _start_seen(self, output: StartSeen) -> None:
-        self._from_server(output)
-        self._number(output.index, "a log index")
-        self._number(output.term, "a term")
-
-    def _apply_seen(self, output: ApplySeen) -> None:
-        self._from_server(output)
-        self._number(output.index, "a log index")
-        self._number(output.term, "a term")
-        self._size(output.snapshot_size)
-
-    def _snapshot_seen(self, output: SnapshotSeen) -> None:
-        self._from_server(output)
-        self._number(output.index, "a log index")
-        self._size(output.size)
 
     def _folder_changed(self, output: FolderChanged) -> None:
         self._from_server(output)
@@ -296,30 +235,12 @@ class OutputValidator:
 
     def _log(self, output: LogLine) -> None:
         self._from_server(output)
-        self._text(output.topic, output.text)
         if output.at_ns is not None:
             if output.at_ns < self._last_line_ns:
                 raise InvalidOutput(
                     f"a log line of {output.at_ns} ns, but the time was already {self._last_line_ns} ns"
                 )
             self._last_line_ns = output.at_ns
-
-    def _lock_held(self, output: LockHeld) -> None:
-        self._from_server(output)
-        self._number(output.waited_ns, "a waiting time")
-        self._text(output.lock, output.holder, output.over, output.waiter)
-        self._text(output.holder_stack, output.waiter_stack)
-
-    def _held(self, output: HeldAtPlace) -> None:
-        self._from_server(output)
-        self._number(output.place, "a place")
-        self._text(output.site)
-        if not 0 <= output.pause_ns <= LONGEST_PAUSE_NS:
-            raise InvalidOutput(f"a pause of {output.pause_ns} ns")
-
-    def _polls(self, output: Polls) -> None:
-        self._from_server(output)
-        self._text(output.place)
 
     def _answer(self, output: Answer) -> None:
         server, kind = self._asked.pop(output.call, (-1, ""))
@@ -331,24 +252,22 @@ class OutputValidator:
             value = _ANSWERS[kind](output.value)
         except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
             raise InvalidOutput(f"an answer of server {server} to {kind}: {error}") from None
-        if kind in ("Start", "GetState"):
-            for number in value:
-                self._number(number, "an index or a term")
-        elif kind == "get_members" and any(not set(each) <= set(range(self._servers)) for each in value):
+        if kind == "get_members" and any(not set(each) <= set(range(self._servers)) for each in value):
             raise InvalidOutput(f"server {server} names a member that does not exist")
 
     def _raised(self, output: ServerRaised) -> None:
         self._from_server(output)
         if output.verdict not in BLAME:
             raise InvalidOutput(f"a verdict {output.verdict[:40]!r}")
-        if len(output.kind) > LONGEST_NAME or not output.kind:
+        if not output.kind:
             raise InvalidOutput("an error without a name")
-        self._text(output.kind, output.summary, output.place, output.details, output.expected, output.advice)
-        self._text(output.observed, output.variant, "".join(access.text for access in output.accesses))
         if len(output.accesses) > 2:
             raise InvalidOutput("a data race with more than two accesses")
+        texts = ["".join(access.text for access in output.accesses)]
         if exception := output.exception:
-            self._text(exception.message, exception.values)
+            texts += [exception.message, exception.values]
+        if (length := max(map(len, texts))) > LONGEST_TEXT:
+            raise InvalidOutput(f"a text of {length} characters")
 
     def _recording(self, output: SourceLoaded | Recorded) -> None:
         """Its content is checked where the recording is put together."""
@@ -368,16 +287,3 @@ class OutputValidator:
             )
         if type(output) in _SENDERS and (role := self._roles[server]) not in _SENDERS[type(output)]:
             raise InvalidOutput(f"{type(output).__name__} of machine {server}, which has the role {role}")
-
-    def _size(self, size: int) -> None:
-        if not 0 <= size < _NUMBER:
-            raise InvalidOutput(f"a snapshot of {size} bytes")
-
-    def _number(self, value: int, what: str) -> None:
-        if not -_NUMBER < value < _NUMBER:
-            raise InvalidOutput(f"{what} of {value}")
-
-    def _text(self, *texts: str) -> None:
-        for text in texts:
-            if len(text) > LONGEST_TEXT:
-                raise InvalidOutput(f"a text of {len(text)} characters")

@@ -7,6 +7,7 @@ import msgspec
 import pytest
 
 from raftkit.errors import ContractError
+from raftkit.support.processes import frames
 from raftkit.worlds.messages import (
     Answer,
     ApplyMessage,
@@ -236,7 +237,7 @@ def validate(output):
     validator.sent(CreateServer(3, 2, 1, 2, b"", b"", role=Role.CLERK))
     validator.sent(Invoke(4, 2, "get", b""))
     validator.sent(DeliverRequest(5, 2, 0, "ask", b""))
-    validator.check(Advanced(0, 0, [output]), 0, 0)
+    validator.check(frames.FrameReader(Advanced).feed(frames.encode(Advanced(0, 0, [output]))), 0, 0)
 
 
 @pytest.mark.parametrize(
@@ -256,5 +257,5 @@ def validate(output):
 )
 def test_an_isolated_service_is_not_believed(true, false):
     validate(true)
-    with pytest.raises(InvalidOutput):
+    with pytest.raises((frames.MalformedFrame, InvalidOutput)):
         validate(false)

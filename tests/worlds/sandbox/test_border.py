@@ -4,12 +4,17 @@ import msgspec
 import pytest
 
 from raftkit.model.evidence import RaisedException
+from raftkit.model.injected_pauses import PlaceKind
+from raftkit.support.processes import frames
+from raftkit.support.processes.frames import MalformedFrame
 from raftkit.worlds.messages import (
     Answer,
     ApplyMessage,
     CreateServer,
     DeliverRequest,
     GetState,
+    HeldAtPlace,
+    LockHeld,
     LogLine,
     NamesGiven,
     RaceAccess,
@@ -20,7 +25,7 @@ from raftkit.worlds.messages import (
     ServerRaised,
     Start,
 )
-from raftkit.worlds.sandbox._messages import Advanced
+from raftkit.worlds.sandbox._messages import Advanced, FromChild
 from raftkit.worlds.sandbox._output_validation import InvalidOutput, OutputValidator
 
 encode = msgspec.msgpack.encode
@@ -38,6 +43,11 @@ def border() -> OutputValidator:
     return border
 
 
+def received(output) -> Advanced:
+    """A stop with this output, as the judge decodes it."""
+    return frames.FrameReader(FromChild).feed(frames.encode(Advanced(5, 9, [output])))
+
+
 def raised(
     verdict: str = "crashed", server: int = 0, kind: str = "Oops", summary: str = "", **more
 ) -> ServerRaised:
@@ -51,6 +61,8 @@ TRUE = [
     ApplyMessage(0, 1, 4, None, b"snapshot", 2),
     SaveDone(2, 1, b"", None),
     LogLine(1, 1, "VOTE", "text"),
+    LockHeld(0, 1, "", "", "", "", 0, "", ""),
+    HeldAtPlace(0, 1, 1, PlaceKind.QUEUE, 1, False, ""),
     Answer(0, 0, NONE),
     Answer(10, 0, encode((1, 2, True))),
     Answer(11, 1, encode((1, False))),
@@ -79,6 +91,9 @@ FALSE = [
     pytest.param(ApplyMessage(0, 1, 1, None, b"", -(1 << 63)), id="apply-term-too-small"),
     pytest.param(SaveDone(0, 9, b"", None), id="saved-by-nobody"),
     pytest.param(LogLine(0, 1, "t", "x" * 100_000), id="line-without-end"),
+    pytest.param(LockHeld(0, 1, "", "", "", "", 0, "", "x" * 100_000), id="stack-without-end"),
+    pytest.param(LockHeld(7, 1, "", "", "", "", 0, "", ""), id="lock-of-nobody"),
+    pytest.param(HeldAtPlace(0, 1, 1, PlaceKind.QUEUE, -1, False, ""), id="pause-negative"),
     pytest.param(Answer(99, 0, NONE), id="answer-to-nothing"),
     pytest.param(Answer(10, 1, encode((1, 2, True))), id="answer-of-another"),
     pytest.param(Answer(10, 0, encode((1, 2))), id="answer-too-short"),
@@ -98,14 +113,14 @@ FALSE = [
 @pytest.mark.parametrize("output", TRUE, ids=lambda output: type(output).__name__)
 def test_what_is_true_passes(output):
     """The border costs nobody anything who tells the truth."""
-    border().check(Advanced(5, 9, [output]), 0, 10)
+    border().check(received(output), 0, 10)
 
 
 @pytest.mark.parametrize("output", FALSE)
 def test_what_cannot_be_is_refused(output):
     """Every number is held against what the judge has sent."""
-    with pytest.raises(InvalidOutput):
-        border().check(Advanced(5, 9, [output]), 0, 10)
+    with pytest.raises((MalformedFrame, InvalidOutput)):
+        border().check(received(output), 0, 10)
 
 
 def test_only_a_watched_world_sends_records():
@@ -118,7 +133,7 @@ def test_only_a_watched_world_sends_records():
 
 def test_an_answer_is_given_once():
     """Answered questions are closed, and so are deliveries and call numbers."""
-    for output in (TRUE[0], TRUE[1], TRUE[7]):
+    for output in (TRUE[0], TRUE[1], TRUE[9]):
         guard = border()
         guard.check(Advanced(5, 9, [output]), 0, 10)
         with pytest.raises(InvalidOutput):
