@@ -248,10 +248,10 @@ def allowing_chroot() -> Iterator[None]:
             close_zygote()
 
 
-def isolation_here() -> Isolation:
+def isolation_here(zygote: ZygoteClient | None = None) -> Isolation:
     """How far an implementation can be locked in on this machine; takes the zygote's start, a second at most."""
     try:
-        return zygote_client.isolation()
+        return (zygote or zygote_client).isolation()
     except OSError as error:
         return Isolation(Level.NONE, False, (f"isolated processes cannot be started: {error}",))
 

@@ -2,18 +2,15 @@
 
 import os
 import shutil
-import subprocess
-import sys
 import tempfile
 import time
 from collections.abc import Callable
+from contextlib import closing
 from dataclasses import replace
 from enum import StrEnum
 from functools import cache
 from pathlib import Path
 from typing import TypeAlias
-
-import msgspec
 
 from raftkit.commands.grade.course_tests.message_check import PassedRun, check_messages
 from raftkit.commands.grade.course_tests.runs import (
@@ -38,7 +35,7 @@ from raftkit.sessions.batch.workers.task import RunTask, TaskOutcome
 from raftkit.support.machine_faults import available_memory_bytes, fault_of
 from raftkit.support.paths import TRACE_FILE
 from raftkit.worlds.go import find_toolchain
-from raftkit.worlds.sandbox import Isolation, Level
+from raftkit.worlds.sandbox import Isolation, ZygoteClient, isolation_here
 
 
 class Placement(StrEnum):
@@ -89,10 +86,6 @@ LOST = "each machine that tried this run stopped working, because of this run or
 VENDOR_IT = (
     "run `go mod tidy` and `go mod vendor` in the folder with go.mod, and submit the lab with its vendor/ folder. "
     "Or ask the course staff to download the modules to the grading machine"
-)
-_PRINT_ISOLATION = (
-    "import msgspec; from raftkit.worlds.sandbox import isolation_here; "
-    "print(msgspec.json.encode(isolation_here()).decode())"
 )
 
 
@@ -269,12 +262,8 @@ def _require_go() -> None:
 
 @cache
 def _isolation_of_machine() -> Isolation:
-    """A separate process finds it out, so that nothing stays behind."""
-    command = [sys.executable, "-P", "-c", _PRINT_ISOLATION]
-    answer = subprocess.run(command, capture_output=True, check=False).stdout
-    if not answer:
-        return Isolation(Level.NONE, False, ("the process that tested the isolation died",))
-    return msgspec.json.decode(answer, type=Isolation)
+    with closing(ZygoteClient()) as zygote:  # its own, so that no process stays behind
+        return isolation_here(zygote)
 
 
 def lost_outcome(task: GradingTask) -> GradingOutcome:
