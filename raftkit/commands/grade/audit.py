@@ -8,14 +8,12 @@ trace, so a logged path that differs between the machines of a cluster is a diff
 
 from fractions import Fraction
 from math import ceil, floor
-from pathlib import Path
 from random import SystemRandom
 from typing import TypeVar
 
 from raftkit.commands.grade.gradebook import AuditSummary, CheatOdds, Visibility
 from raftkit.commands.grade.rubric import GradedTest, Rubric
 from raftkit.runner.setup.secret_seeds import LEAST_SECRET_SEED
-from raftkit.suite import suites_dir
 
 USUAL_SHARE = Fraction(1, 10)
 FORGED_RUNS = (1, 3, 10, 30)
@@ -44,8 +42,7 @@ def claimable_seeds(rubric: Rubric) -> list[tuple[int, ...]]:
 
 
 def _is_hidden(test: GradedTest) -> bool:
-    is_own = bool(test.test.lab) or not Path(test.test.suite).is_relative_to(suites_dir())
-    return is_own or test.sees in (Visibility.POINTS, Visibility.NOTHING)
+    return not test.is_raftkits or test.sees in (Visibility.POINTS, Visibility.NOTHING)
 
 
 def draw_sample(claims: list[T], share: Fraction) -> list[T]:

@@ -227,6 +227,8 @@ class Grader:
     ) -> None:
         self._decisions = decisions
         self._variables: dict[str, tuple[str, ...]] = {}
+        self._grades: dict[str, tuple[object, dict[bool | None, StudentGrade]]] = {}
+        """By a submission's key: its last grades, and before them what they follow from."""
         self._rubric = rubric
         self._mode = mode
         self._journal = journal
@@ -252,11 +254,16 @@ class Grader:
         Some submissions fail only if each server has its own process, as when servers share a global variable. Only
         they have a grade under True (those failures count) and under False (the runs in one process count).
         """
-        grade = self._student(prepared)
-        comparison = self.comparison(prepared)
-        if not comparison.differs:
-            return {None: grade}
-        return self._by_decision(prepared, grade, comparison)
+        # The reports, the class's files and each question ask for it, and a grade may follow from thousands of runs.
+        key = prepared.submission.key
+        basis = prepared, self._journal.changes[key]
+        if key not in self._grades or self._grades[key][0] != basis:
+            self._grades[key] = basis, self._by_decision(prepared)
+        return self._grades[key][1]
+
+    def reread_evidence(self, key: str) -> None:
+        """Take notice that a submission's evidence has changed without a new entry in the journal."""
+        self._grades.pop(key, None)
 
     def comparison(self, prepared: UnpackedSubmission) -> ApartComparison:
         """Say whether a submission fails only with a process for each server, or which runs can tell."""
@@ -277,10 +284,10 @@ class Grader:
             )
         return self._variables[key]
 
-    def _by_decision(
-        self, prepared: UnpackedSubmission, apart: StudentGrade, comparison: ApartComparison
-    ) -> dict[bool | None, StudentGrade]:
-        """Return the grade for each value of ``apart`` in a decision, and for None if there is no decision."""
+    def _by_decision(self, prepared: UnpackedSubmission) -> dict[bool | None, StudentGrade]:
+        apart, comparison = self._student(prepared), self.comparison(prepared)
+        if not comparison.differs:
+            return {None: apart}
         together = self._student(prepared, together=True)
         tests = tuple(
             ApartTest(
@@ -299,9 +306,8 @@ class Grader:
             variables=self._shared_variables(prepared),
         )
         undecided = apart
-        if (
-            found.is_systematic
-        ):  # chance is no likely reason, so these tests have no points until the staff decides
+        if found.is_systematic:
+            # Chance is no likely reason, so these tests have no points until the staff decides.
             undecided = self._student(prepared, withheld={test.name for test in tests})
         grades = {None: undecided, True: apart, False: together}
         return {value: msgspec.structs.replace(grade, apart_only=found) for value, grade in grades.items()}
@@ -334,18 +340,15 @@ class Grader:
             tuple(self._runs(prepared, test, known, enforced))
             for test, known in zip(tests, counted, strict=True)
         ]
-        if not any(
-            known.missing for known in counted
-        ):  # a run that is still missing could show the part to be written
+        # A run that is still missing could show the part to be written.
+        if not any(known.missing for known in counted):
             runs_by_test = with_unwritten(list(zip(tests, runs_by_test, strict=True)))
         points: list[Fraction | None] = []
         for test, known, runs in zip(tests, counted, runs_by_test, strict=True):
             if test.test.name in withheld:
                 points.append(None)
             elif known.is_lost:
-                points.append(
-                    Fraction(0)
-                )  # its other runs were never made, and could not have earned anything
+                points.append(Fraction(0))  # its other runs were never made, and could have earned nothing
             else:
                 points.append(test_points(test, runs))
         parts = part_grades(self._rubric, points)

@@ -26,7 +26,7 @@ from raftkit.sessions.batch.workers.pool import Pool
 from raftkit.sessions.batch.workers.task import TaskFiles
 from raftkit.sessions.options import run_options
 from raftkit.support.files import AtomicFile
-from raftkit.support.paths import impls_dir, relative_path, suites_dir
+from raftkit.support.paths import impls_dir, relative_path
 
 TRIALS_FILE, SCRATCH = "trials.json", "trials"
 RAFT_DESIGNS = {
@@ -69,7 +69,7 @@ def designs_for(test: GradedTest) -> dict[str, str]:
 
 def own_tests(rubric: Rubric) -> list[GradedTest]:
     """Return the tests of the teacher's own suites."""
-    return [test for test in rubric.suite_tests if not Path(test.test.suite).is_relative_to(suites_dir())]
+    return [test for test in rubric.suite_tests if not test.is_raftkits]
 
 
 class SuiteTrials:

@@ -6,7 +6,6 @@ server ever restarts from a snapshot. raftkit's own tests bring that about with 
 
 from collections.abc import Sequence
 from functools import cache
-from pathlib import Path
 
 from msgspec.structs import replace
 
@@ -15,7 +14,7 @@ from raftkit.commands.grade.rubric import GradedTest
 from raftkit.model import Verdict
 from raftkit.oracles import describe_fact
 from raftkit.runner.repeating.one_version import suite_text
-from raftkit.suite import load_suite, suites_dir
+from raftkit.suite import load_suite
 
 _OWN_WORK = ("restarted_with_state", "restarted_with_snapshot", "snapshot_taken", "snapshot_installed")
 """The situations of ``must_happen`` that only the implementation can bring about."""
@@ -23,7 +22,7 @@ _OWN_WORK = ("restarted_with_state", "restarted_with_snapshot", "snapshot_taken"
 
 def with_unwritten(results: Sequence[tuple[GradedTest, tuple[RunGrade, ...]]]) -> list[tuple[RunGrade, ...]]:
     """Return each test's runs; mark those that missed such a situation, if no test of raftkit passed with it either."""
-    ours = [(test, runs) for test, runs in results if Path(test.test.suite).is_relative_to(suites_dir())]
+    ours = [(test, runs) for test, runs in results if test.is_raftkits]
     # A Raft may have snapshots although its service takes none, so each layer counts by itself.
     never = {(test.test.has_clerks, fact) for test, runs in ours for fact in _missed(runs)}
     for test, runs in ours if never else ():

@@ -9,8 +9,12 @@ from grade_fakes import RUBRIC, FakePool, Killed, graded, hand_in_texts
 
 from raftkit.commands.grade.execution.fingerprint import GradeError
 from raftkit.commands.grade.execution.worker import GradingOutcome, GradingTask
+from raftkit.commands.grade.grading import Grading
 from raftkit.commands.grade.output.summary import brief_lines, class_lines
 from raftkit.commands.grade.results_folder import lock_results
+from raftkit.commands.grade.rubric.reader import load_rubric
+from raftkit.commands.grade.scoring import Grader
+from raftkit.commands.grade.submissions.delivery import read_delivery
 from raftkit.model import CHECKS, SIMULATOR_VERSION
 from raftkit.sessions.batch.record.batch_folder import FolderInUse
 
@@ -54,6 +58,27 @@ def test_grades_do_not_depend_on_the_order_in_which_runs_end(folder: Path) -> No
         assert [path.name for path in (folder / out / failed.trace).parent.glob("TestInitial*")] == [
             "TestInitialElection2A-1"
         ]
+
+
+def test_a_grade_is_computed_again_only_after_a_run(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Asking for the grades between all runs changes none of them."""
+    with ExitStack() as stack:
+        submissions = read_delivery(folder / "submissions", stack).submissions
+        grading = Grading(
+            load_rubric(folder / "rubric.yaml"), submissions, folder / "asked", isolation="sealed"
+        )
+        grading.open(resume=False)
+
+    class AskingPool(FakePool):
+        def outcome(self, task: GradingTask) -> GradingOutcome:
+            grading.gradebook()
+            return super().outcome(task)
+
+    grading.run(AskingPool(ENDS), lambda grade: None)
+    unasked = graded(folder, FakePool(ENDS))
+    assert grading.gradebook().students == unasked.students
+    monkeypatch.setattr(Grader, "_student", None)
+    assert grading.gradebook().students == unasked.students
 
 
 def test_grades_do_not_depend_on_other_students(

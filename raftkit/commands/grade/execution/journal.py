@@ -155,10 +155,12 @@ class KnownRuns:
         self._audit = audit
         self._lines: dict[_Key, JournalEntry] = {}
         self._differences: dict[tuple[str, str], str] = {}
+        self.changes = Counter[str]()
+        """By student, a number that grows whenever the entries change."""
 
     def add(self, line: JournalEntry) -> None:
         """Let a stored entry count, in place of an earlier one for the same run."""
-        self._note_difference(line)
+        self._note(line)
         if not (line.claim and self._is_judged(line)):  # a joined grading may have both
             self._lines[_key(line)] = line
 
@@ -194,7 +196,8 @@ class KnownRuns:
         """Whether anything was ever run of what this student has handed in."""
         return any(line.student == student and line.submission == submission for line in self._lines.values())
 
-    def _note_difference(self, line: JournalEntry) -> None:
+    def _note(self, line: JournalEntry) -> None:
+        self.changes[line.student] += 1
         if line.difference:
             self._differences.setdefault((line.student, line.submission), line.difference)
 
@@ -239,7 +242,7 @@ class GradingJournal(KnownRuns):
         for line in read_journal(folder):
             if line.refusal is Refusal.MISSING_MODULE and not line.test:
                 continue  # this machine may have the package by now
-            self._note_difference(line)
+            self._note(line)
             own_terms = _without_isolation(terms) if line.student in trusted else terms
             if change := line.change(own_terms):
                 if not line.comparison:
@@ -255,6 +258,7 @@ class GradingJournal(KnownRuns):
     def repeat(self, line: JournalEntry) -> None:
         """Let a run count as not made. Its line stays in the file."""
         del self._lines[_key(line)]
+        self.changes[line.student] += 1
 
     def note_sample(self, claims: list[JournalEntry], sample: list[JournalEntry]) -> None:
         """Append which claims are repeated and, only then, which are accepted: a kill between them accepts none.
@@ -307,7 +311,7 @@ class GradingJournal(KnownRuns):
     def _append(self, line: JournalEntry) -> None:
         self._journal.append(line)
         self._lines[_key(line)] = line
-        self._note_difference(line)
+        self._note(line)
 
     def close(self) -> None:
         """Close the file."""

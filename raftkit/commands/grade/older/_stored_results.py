@@ -31,7 +31,6 @@ from raftkit.commands.grade.rubric.reader import load_rubric
 from raftkit.commands.grade.scoring import Grader, refusal
 from raftkit.commands.grade.submissions.submission import UnpackedSubmission
 from raftkit.runner.repeating.one_version import with_one_version
-from raftkit.suite import suites_dir
 from raftkit.support.paths import relative_path
 
 _AGAIN = "--again asks for new runs"
@@ -153,10 +152,9 @@ class StoredGrader:
         """raftkit's own suites are not compared: they belong to the release, like the simulator."""
         today = with_one_version(lambda: resume_fingerprint(self._rubric, self._terms))
         before = self.results.fingerprint
-        for test in (each.test for each in self._rubric.tests):
-            is_raftkits = not test.lab and Path(test.suite).is_relative_to(suites_dir())
+        for test in (each.test for each in self._rubric.tests if not each.is_raftkits):
             has_same_text = today.suites[test.lab or test.suite] in before.suites.values()
-            if not (is_raftkits or has_same_text or today.tests[key_of(test)] in before.tests.values()):
+            if not (has_same_text or today.tests[key_of(test)] in before.tests.values()):
                 raise RunsNeeded(f"{test.name} is new, or has changed")
 
     def _read_runs(self, folder: Path) -> KnownRuns:
