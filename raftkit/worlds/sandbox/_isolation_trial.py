@@ -5,6 +5,7 @@ import socket
 from collections.abc import Callable
 from pathlib import Path
 
+from raftkit.support.processes.fork import ChildProcess
 from raftkit.worlds.sandbox import _lockdown
 from raftkit.worlds.sandbox._chroot import ROOTS
 from raftkit.worlds.sandbox._spawn_request import SpawnRequest
@@ -44,14 +45,17 @@ def _try(level: Level) -> str:
         tools=[],
     )
     reading, writing = os.pipe()
-    if os.fork() == 0:
+    if (keeper := os.fork()) == 0:
         try:
             with _lockdown.prepared(order, level):
                 if os.fork() == 0:
                     _prove(order, level, writing)
+                os.wait()
         except OSError as error:
             os.write(writing, (error.strerror or str(error)).encode())
-        os._exit(0)
+        finally:
+            os._exit(0)  # also after Ctrl-C
+    ChildProcess(keeper).wait()
     os.close(writing)
     with open(reading, "rb") as pipe:
         answer = pipe.read(1000).decode("utf-8", "replace")

@@ -23,12 +23,14 @@ from raftkit.errors import NoIsolation, RaftkitError, RunFailed
 from raftkit.model import Limits
 from raftkit.support.processes import abnormal_exit
 from raftkit.support.processes.crash_output import CrashOutput, read_crash_output
+from raftkit.support.processes.fork import can_fork
 from raftkit.support.processes.frames import HEAD_BYTES, FrameReader, encode
 from raftkit.support.processes.group import wait_for_end
 from raftkit.support.processes.one_core import leave_core
 from raftkit.support.processes.own_work import own_work
 from raftkit.worlds.sandbox import _linux
 from raftkit.worlds.sandbox._chroot import ROOTS
+from raftkit.worlds.sandbox._isolation_trial import probe_isolation
 from raftkit.worlds.sandbox._spawn_request import (
     Exited,
     FromKeeper,
@@ -150,15 +152,17 @@ class ZygoteClient:
             )
         self._socket = ours
 
-    def isolation(self) -> Isolation:
-        """What the zygote found out about this machine.
+    def isolation(self, *, starts: bool = False) -> Isolation:
+        """What this machine offers. Unless it ``starts`` the zygote, which is slow, this process tries if it can fork.
 
         Raises:
-            OSError: It died of it.
+            OSError: The process that tries has died.
         """
         if not _linux.IS_KNOWN:
             reason = f"raftkit has no sandbox for {sys.platform} {_linux.MACHINE}"
             return Isolation(Level.LIMITED, False, (reason,))
+        if self._zygote is None and can_fork() and not starts:
+            return probe_isolation(self._at_most)
         self.start()
         if self._isolation is None:
             assert self._socket is not None
@@ -200,7 +204,9 @@ class ZygoteClient:
         self._zygote = self._socket = self._isolation = None
 
     def _send(self, order: SpawnRequest, pipes: Pipes) -> None:
-        self.isolation().require()  # every isolated process begins here, so no caller can forget it
+        self.isolation(
+            starts=True
+        ).require()  # every isolated process begins here, so no caller can forget it
         assert self._socket is not None
         data = encode(order)
         socket.send_fds(self._socket, [data[:HEAD_BYTES]], pipes.theirs)
@@ -249,7 +255,7 @@ def allowing_chroot() -> Iterator[None]:
 
 
 def isolation_here(zygote: ZygoteClient | None = None) -> Isolation:
-    """How far an implementation can be locked in on this machine; takes the zygote's start, a second at most."""
+    """How far an implementation can be locked in on this machine."""
     try:
         return (zygote or zygote_client).isolation()
     except OSError as error:

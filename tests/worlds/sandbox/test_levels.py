@@ -170,3 +170,19 @@ def test_the_zygote_begins_without_the_python_world():
     """Each process of a Go lab begins as a fork of it, which takes longer the more it has imported."""
     code = "import sys, raftkit.worlds.sandbox.zygote; sys.exit('raftkit.worlds.python' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0
+
+
+ASKS_TWICE = """
+import psutil
+from raftkit.worlds.sandbox import ZygoteClient
+client = ZygoteClient()
+own = client.isolation()
+assert not psutil.Process().children()
+assert client.isolation(starts=True) == own
+client.close()
+"""
+
+
+@pytest.mark.slow
+def test_a_process_without_threads_finds_the_zygotes_level_without_starting_it():
+    subprocess.run([sys.executable, "-c", ASKS_TWICE], check=True)
