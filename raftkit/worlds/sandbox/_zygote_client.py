@@ -23,7 +23,6 @@ from raftkit.errors import NoIsolation, RaftkitError, RunFailed
 from raftkit.model import Limits
 from raftkit.support.processes import abnormal_exit
 from raftkit.support.processes.crash_output import CrashOutput, read_crash_output
-from raftkit.support.processes.fork import can_fork
 from raftkit.support.processes.frames import HEAD_BYTES, FrameReader, encode
 from raftkit.support.processes.group import wait_for_end
 from raftkit.support.processes.one_core import leave_core
@@ -91,6 +90,14 @@ class Pipes:
                 os.close(descriptor)
         self.faults.close()
         self.output.close()
+
+
+def _has_one_thread() -> bool:
+    """Ask the kernel: ``threading`` does not know all threads, such as that of a worker of pytest-xdist."""
+    try:
+        return len(os.listdir("/proc/self/task")) == 1
+    except OSError:
+        return False
 
 
 def _file(given: IO[bytes] | None) -> IO[bytes]:
@@ -161,7 +168,7 @@ class ZygoteClient:
         if not _linux.IS_KNOWN:
             reason = f"raftkit has no sandbox for {sys.platform} {_linux.MACHINE}"
             return Isolation(Level.LIMITED, False, (reason,))
-        if self._zygote is None and can_fork() and not starts:
+        if self._zygote is None and not starts and _has_one_thread():
             return probe_isolation(self._at_most)
         self.start()
         if self._isolation is None:
