@@ -26,9 +26,9 @@ RUN_OPTIONS = {
     "--isolate": "Run the implementation in an isolated process. Use this for code that you do not trust.",
     "--apart": "Keep servers from sharing memory, such as global variables. With --isolate, each server gets "
     "its own process.",
-    "--oracles": "How strictly to check. lab: check only what the course's tests check. all: also check the messages and "
-    "the servers' state against Raft's rules, in every run. Default: check the messages in every run, and the state "
-    "only in some.",
+    "--oracles": "How strictly to check. lab: check only what the course's tests check. all: also check the "
+    "messages and the servers' state against Raft's rules, in every run. Default: check the messages in every run, "
+    "and the state only in some.",
     "--preempt": "Python only. Allow a thread switch after any line of code.",
     "--no-held-calls": "Copy the arguments of each RPC at once, as grade does. By default, some chaos tests wait "
     "before they copy them, to catch code that changes them after the call has begun.",
