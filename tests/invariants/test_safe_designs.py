@@ -111,6 +111,20 @@ SAFE = {
         ONLY_COUNTED
         | {RESET: "self.match_index = [min(old, self.log.last_index) for old in self.match_index]"},
     ),
+    "each match index has its term beside it, and both are under the servers' ports": (
+        ELECTIONS,
+        ONLY_COUNTED
+        | {
+            "match_index = [0] * len(peers)": """match_index = {8000 + peer: 0 for peer in range(len(peers))}
+        self.noted_in = dict(self.match_index)""",
+            RESET: "pass",
+            "self.match_index[peer] = max(self.match_index[peer], index)": """self.match_index[8000 + peer] = index
+        self.noted_in[8000 + peer] = self.current_term""",
+            "*(self.match_index[peer] for": (
+                "*(self.match_index[8000 + peer] * (self.noted_in[8000 + peer] == self.current_term) for"
+            ),
+        },
+    ),
     "each save repeats the old snapshot": (
         SNAPSHOTS,
         {

@@ -77,7 +77,7 @@ class History:
         self.quorum = Quorum(tuple(sorted({each.server for each in self.trace.all(ServerCreated)})))
         self._living = living(recording, self.events)
         first_id = first_server_id(self._living, self.quorum.size)
-        records = numbered_from_zero(self._living, first_id, self.quorum.size)
+        self._numbered = records = numbered_from_zero(self._living, first_id, self.quorum.size)
         calls = {call.request.call: call for call in self.trace.calls if isinstance(call, PaperCall)}
         self.layout = find_layout(recording, records, self.events, calls, trace.reader.elections.names)
         self.name, self.snapshots = self.layout.name, self.layout.snapshots
@@ -235,7 +235,7 @@ class History:
                 yield got, call
 
     def records_of(self, life: Life | None, kind: type[R]) -> Iterator[tuple[Place, R]]:
-        """Yield the records of a type, of one life or of all, each with its place."""
+        """Yield the records of a type, of one life or of all, each with its place. Servers count from 0 there."""
         lives = {(each.server, each.incarnation): each for each in self.lives}
         for position, turn, record in self._records_by_type[kind]:
             if life in (None, own := lives[turn.server, turn.incarnation]):
@@ -244,7 +244,7 @@ class History:
     @cached_property
     def _records_by_type(self) -> dict[type, list[Any]]:
         by_type = defaultdict(list)
-        for living_record in self._living:
+        for living_record in self._numbered:
             by_type[type(living_record[2])].append(living_record)
         return by_type
 
