@@ -48,9 +48,9 @@ def _try(level: Level) -> str:
     if (keeper := os.fork()) == 0:
         try:
             with _lockdown.prepared(order, level):
-                if os.fork() == 0:
+                if (prover := os.fork()) == 0:
                     _prove(order, level, writing)
-                os.wait()
+                ChildProcess(prover).wait()
         except OSError as error:
             os.write(writing, (error.strerror or str(error)).encode())
         finally:

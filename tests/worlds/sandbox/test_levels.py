@@ -186,3 +186,18 @@ client.close()
 @pytest.mark.slow
 def test_a_process_without_threads_finds_the_zygotes_level_without_starting_it():
     subprocess.run([sys.executable, "-c", ASKS_TWICE], check=True)
+
+
+IGNORES_ITS_CHILDREN = """
+import signal
+from raftkit.worlds.sandbox import isolation_here
+usual = isolation_here()
+signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+assert isolation_here() == usual
+"""
+
+
+@pytest.mark.slow
+def test_the_level_is_the_same_if_sigchld_is_ignored():
+    """raftkit inherits that from the program that starts it."""
+    subprocess.run([sys.executable, "-c", IGNORES_ITS_CHILDREN], check=True)
