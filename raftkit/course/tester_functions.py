@@ -1,6 +1,6 @@
 """The functions of the course's code that raftkit looks for, by what they do.
 
-Each constant is a pattern for ``Type.Method`` or ``Function``, which Python and Go must read alike. An edition that
+Each constant is a pattern for ``Type.Method`` or ``Function``. An edition that
 renames one of these functions says so in its row, as ``renamed={"InitDaemon": "RunServer"}``, and no pattern changes.
 """
 

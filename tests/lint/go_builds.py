@@ -31,7 +31,7 @@ from raftkit.worlds.go._service import put_service
 from raftkit.worlds.go.loop_turns import put_loop_turns
 
 ROOT = Path(__file__).resolve().parents[2]
-HELPERS = ("reader", "rewriter", "tapper", "prober", "inspector")
+HELPERS = ("reader", "rewriter", "inspector")
 
 
 @dataclass(frozen=True)

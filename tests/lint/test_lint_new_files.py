@@ -39,7 +39,7 @@ def test_go_must_be_formatted(tmp_path):
 @pytest.mark.nightly
 @pytest.mark.parametrize("is_module", [True, False], ids=["in a module", "in raftkit's source"])
 def test_vet_objects_only_to_the_files_that_it_is_given(tmp_path, monkeypatch, is_module):
-    folder = shutil.copytree(_helpers.SOURCE, tmp_path / "source") / "tapper"
+    folder = shutil.copytree(_helpers.SOURCE, tmp_path / "source") / "reader"
     monkeypatch.setattr(_helpers, "SOURCE", folder.parent)
     if is_module:
         written((folder := tmp_path) / "go.mod", "module lab\n\ngo 1.22\n")
@@ -67,8 +67,8 @@ def test_vet_names_the_file_of_each_finding_in_a_build(tmp_path, monkeypatch):
     monkeypatch.setattr(_helpers, "SOURCE", source)
     monkeypatch.setattr(_gob_caches, "_CACHES", source / "gob")
     files = [
-        *written(source / "tapper/a.go", WRONG),
-        *written(source / "prober/a.go", WRONG.replace("hello", "bye")),
+        *written(source / "reader/a.go", WRONG),
+        *written(source / "inspector/a.go", WRONG.replace("hello", "bye")),
         *written(source / "gob/a.go", WRONG.replace("main", "gob").replace("hello", "gob")),
     ]
     first = list(vet(files))

@@ -1,7 +1,7 @@
 """A session with Delve, at its prompt or for an editor, from the build to the comparison with the recorded run.
 
 A conditional breakpoint would stop the process at every visit of its line, which is too slow in a long test. So the
-build for Delve counts the statements of the user's files (``raftkit/worlds/go/source/prober``). A first run, without
+build for Delve counts the statements of the user's files (``raftkit/worlds/go/_probe_calls.py``). A first run, without
 the debugger, finds the number of the wanted statement. Under Delve, the program stops itself at that number.
 
 For a failure of ``raftkit test``, that first run also saves what the harness sends to the lab. Under Delve, this file

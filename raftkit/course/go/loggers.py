@@ -87,12 +87,7 @@ class _Section(NamedTuple):
 
 def find_log_code(files: list[GoFile]) -> GoLogCode:
     """Read the files of a program."""
-    functions = [
-        _Function(file, declaration)
-        for file in files
-        for declaration in file.declarations
-        if declaration.kind == "func" and declaration.body
-    ]
+    functions = [_Function(file, declaration) for file in files for declaration in file.functions]
     loggers = _find_loggers(functions)
     logger_names = {logger.last_name for logger in loggers}
     code = [logger.lines(logger.declaration.start, logger.declaration.end) for logger in loggers]

@@ -43,8 +43,8 @@ class Function(NamedTuple):
     def used(self) -> list[GoName]:
         return self.file.names_in(self.declared.body, self.declared.end)
 
-    def begin_with(self, statements: str) -> Iterator[Edit]:
-        """Yield the edits that name all parameters and results, and add statements."""
+    def begin_with(self, statements: str, skipped: int = 0) -> Iterator[Edit]:
+        """Yield the edits that name all parameters and results, and add statements after ``skipped`` characters."""
         declared = self.declared
         fields = (*declared.receiver, *declared.parameters, *declared.results)
         for last in declared.results[-1:]:
@@ -53,7 +53,8 @@ class Function(NamedTuple):
         for field, name in zip(fields, _names(fields), strict=True):
             if name != field.name:
                 yield field.start, field.start + len(field.name), name if field.name else f"{name} "
-        yield declared.body, declared.body, f" {statements}; "
+        start = declared.body + skipped
+        yield start, start, f" {statements}; "
 
 
 def find_function(files: Iterable[GoFile], name: str) -> Function | None:

@@ -3,6 +3,7 @@
 Each place is an offset in the file's text. Of a file with a syntax error, the bodies of functions are not known.
 """
 
+from bisect import bisect_left
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from functools import cached_property
@@ -67,6 +68,11 @@ class GoDeclaration(NamedTuple):
     results: tuple[GoField, ...] = ()
 
     @property
+    def pointer_type(self) -> str:
+        """``Raft`` for a method of ``*Raft``; empty unless its receiver is a pointer."""
+        return "".join(each.type[1:].strip() for each in self.receiver if each.type.startswith("*"))
+
+    @property
     def outer_fields(self) -> list[GoField]:
         """The fields of a struct, without those of the structs in it."""
         found: list[GoField] = []
@@ -110,6 +116,24 @@ class GoAssignment(NamedTuple):
     value: str
 
 
+class GoStatement(NamedTuple):
+    """A statement with its body, or a case of a ``select``.
+
+    Attributes:
+        kind: Its type in ``go/ast``, such as ``AssignStmt``.
+        parent: The same for what it stands in: ``IfStmt`` for the ``if`` after an ``else``.
+        body: Just after the brace of a loop, or the colon of a case; else 0.
+    """
+
+    start: int
+    end: int
+    line: int
+    last_line: int
+    kind: str
+    parent: str
+    body: int
+
+
 class OpenLoop(NamedTuple):
     """A ``for`` statement that has no ``range``, and does not count to a bound.
 
@@ -140,6 +164,8 @@ class GoFile:
         tests: The tests, fuzz tests and examples that Go would run.
         flow: Where a path begins or ends: ``func``, ``defer func``, ``else`` or nothing at an opening brace, ``end`` at
             a closing one that no ``else`` follows, ``case``, and the keywords that jump.
+        sends: Each variable that is sent on a channel, with the start of that statement or of its ``select``.
+        reflective_calls: The start and the end of each ``x.Call`` that gets one argument, as that of ``reflect`` does.
     """
 
     path: Path = Path()
@@ -154,6 +180,9 @@ class GoFile:
     declarations: tuple[GoDeclaration, ...] = ()
     tests: tuple[str, ...] = ()
     names: tuple[GoName, ...] = ()
+    statements: tuple[GoStatement, ...] = ()
+    sends: tuple[tuple[int, str], ...] = ()
+    reflective_calls: tuple[tuple[int, int], ...] = ()
     assignments: tuple[GoAssignment, ...] = ()
     open_loops: tuple[OpenLoop, ...] = ()
     range_bodies: tuple[int, ...] = ()
@@ -178,6 +207,11 @@ class GoFile:
     def code(self) -> str:
         """Its text with blanks for comments."""
         return self.edited(map(self.blanked, self.comments))
+
+    @property
+    def functions(self) -> list[GoDeclaration]:
+        """Its functions and methods that have a body."""
+        return [each for each in self.declarations if each.kind == "func" and each.body]
 
     @property
     def imported_paths(self) -> list[str]:
@@ -219,6 +253,12 @@ class GoFile:
     def names_in(self, start: int, end: int) -> list[GoName]:
         """Return the names in a part."""
         return [each for each in self.names if start <= each.start < end]
+
+    def statements_in(self, function: GoDeclaration) -> tuple[GoStatement, ...]:
+        """Return those of a function and its closures. The statements of a block come before those inside them."""
+        first = bisect_left(self.statements, function.start, key=lambda each: each.start)
+        end = bisect_left(self.statements, function.end, key=lambda each: each.start)
+        return self.statements[first:end]
 
     def with_imports(self, change: Callable[[str], str]) -> str:
         """Return its text with each imported path changed. A path has no character that needs an escape."""

@@ -36,7 +36,6 @@ from raftkit.worlds.go._instrumenting import (
     FIELDS_OF_ALL,
     NO_SERVERS,
     RECORDED_SERVERS,
-    ProbeSite,
     put_probes,
     put_taps,
 )
@@ -63,6 +62,7 @@ from raftkit.worlds.go._patched_stdlib import (
     patch_virtual_time,
 )
 from raftkit.worlds.go._plain_go_test import go_test_warnings
+from raftkit.worlds.go._probe_calls import ProbeSite
 from raftkit.worlds.go._process import (
     Delays,
     GoProcess,

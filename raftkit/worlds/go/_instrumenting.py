@@ -1,8 +1,8 @@
 """The builds whose source a tool rewrites: of an instrumented world, of a tapped run, and for a debugger.
 
 An instrumented world has the lab's package as ``source/rewriter`` rewrites it, with ``source/recorder``. A tapped run
-of a lab's own test has its files as ``source/tapper`` changes them, with ``source/taps``. A debugger gets the user's
-files as ``source/prober`` changes them, with ``source/probes``.
+of a lab's own test has its files as ``_tap_calls.py`` changes them, with ``source/taps``. A debugger gets the user's
+files as ``_probe_calls.py`` changes them, with ``source/probes``.
 """
 
 import json
@@ -24,14 +24,15 @@ from raftkit.course.go.course_files import (
 )
 from raftkit.course.go.syntax import GoFile
 from raftkit.course.go.text import package_files
-from raftkit.course.tester_functions import TAPPED, usual_names
 from raftkit.support.explaining_limits import MOST_FIELD_CALLS
 from raftkit.worlds.go._helpers import ask_helper, build_helper, put_source
 from raftkit.worlds.go._our_source import our_source
 from raftkit.worlds.go._overlay import DRIVER, module_of
+from raftkit.worlds.go._probe_calls import ProbeSite, with_probes
 from raftkit.worlds.go._replacements import Replacements
 from raftkit.worlds.go._shared_modules import DRIVER_MODULE, RECORDER, TAPS, recording_module
 from raftkit.worlds.go._survey import Survey
+from raftkit.worlds.go._tap_calls import with_taps
 from raftkit.worlds.go.loop_turns import TIMING
 from raftkit.worlds.messages import SourceLoaded
 
@@ -173,38 +174,16 @@ def put_taps(
         unrecorded=unrecorded,
         service=service,
     )
-    texts = {file: text for file in files if (text := seen.read(file))}
-    networks = set(filter(is_network, {file.parent for file in texts}))
-
-    def package(file: Path) -> str:
-        return "raft" if file in of_raft else "labrpc" if file.parent in networks else ""
-
-    rows = [(file.relative_to(root).as_posix(), text, package(file)) for file, text in texts.items()]
-    request = {
-        "taps": TAPS,
-        "files": rows,
-        "names": fork.names,
-        "tapped": list(TAPPED.items()),
-        "usual_names": usual_names(),
-    }
-    tapped = ask_helper(build_helper(survey.toolchain, "tapper"), request, list[str], isolate=survey.isolate)
-    for (file, text), new in zip(texts.items(), tapped, strict=True):
-        if new != text:
-            seen.put(file, new)
+    networks = set(filter(is_network, {file.parent for file in files}))
+    for file in survey.reader_of(seen).files(files):
+        package = "raft" if file.path in of_raft else "labrpc" if file.path.parent in networks else ""
+        tapped = with_taps(file, file.path.relative_to(root).as_posix(), package, fork.names)
+        if tapped != file.text:
+            seen.put(file.path, tapped)
     has_number = json.dumps(fork.state_has_number)
     start = _START.format(package=test_package, taps=TAPS, variable=RECORDED_SERVERS, has_number=has_number)
     seen.put(survey.package / "raftkit_taps_test.go", start)
     return sources
-
-
-class ProbeSite(NamedTuple):
-    """A statement with its body, or a whole function if ``is_entry``. ``file`` is the path from the module's root."""
-
-    file: str
-    line: int
-    last_line: int
-    function: str
-    is_entry: bool
 
 
 def put_probes(seen: Replacements, survey: Survey, files: Iterable[GoFile]) -> list[ProbeSite]:
@@ -215,9 +194,7 @@ def put_probes(seen: Replacements, survey: Survey, files: Iterable[GoFile]) -> l
     """
     root, probes = survey.root, f"{survey.name}/{PROBES}"
     own = [file.path for file in files if _is_own(file, seen, root)]
-    rows = [(file.relative_to(root).as_posix(), seen.read(file)) for file in own]
-    prober, request = build_helper(survey.toolchain, "prober"), {"probes": probes, "files": rows}
-    texts, sites = ask_helper(prober, request, tuple[list[str], list[ProbeSite]], isolate=False)
+    texts, sites = with_probes(survey.reader_of(seen).files(own), root, probes)
     for file, text in zip(own, texts, strict=True):
         seen.put(file, text.replace("raftkitLoop.Turn(", f"{TIMING}.Turn(&raftkitLoop, "))
     put_source(seen, root / PROBES, "probes", "raftkit")

@@ -1,4 +1,4 @@
-// Package raftkit decides where a lab stops under Delve. ../prober inserts the calls to it.
+// Package raftkit decides where a lab stops under Delve. _probe_calls.py inserts the calls to it.
 //
 // The program runs twice. In a dry run, without Delve, it counts the statements, and notes the number of the one that
 // raftkit asks for. Under Delve, it stops at that number. raftkit/commands/debug/delve.star reads and sets its variables.

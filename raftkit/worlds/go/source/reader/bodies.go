@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"go/ast"
 	"go/token"
 	"slices"
@@ -28,13 +29,14 @@ func labelAt(name *ast.Ident, functions []ast.Node) label {
 	return label{}
 }
 
-// bodies lists the names, assignments, loops and paths of a file that has no syntax error.
+// bodies lists the names, statements, assignments, loops and paths of a file that has no syntax error.
 func (f *file) bodies(syntax *ast.File) {
 	roles := map[ast.Node]string{} // a node gives them to its children, which are visited later
 	labels, above, jumps := map[ast.Node]*ast.Ident{}, map[label]bool{}, map[jump]bool{}
 	var functions []ast.Node
 	hasElse := map[ast.Node]bool{}
 	var loops []*ast.ForStmt
+	var lastSelect ast.Node
 	var visit func(ast.Node) bool
 	visit = func(node ast.Node) bool {
 		switch node := node.(type) {
@@ -55,6 +57,19 @@ func (f *file) bodies(syntax *ast.File) {
 			}
 			if len(node.Args) > 0 {
 				f.passedTo[f.at(node.Args[0].Pos())] = dotted(node.Fun)
+			}
+			if method, ok := node.Fun.(*ast.SelectorExpr); ok && method.Sel.Name == "Call" && len(node.Args) == 1 {
+				f.add("reflective_calls", f.at(method.Pos()), f.at(method.End()))
+			}
+		case *ast.SelectStmt:
+			lastSelect = node
+		case *ast.SendStmt:
+			start := node.Pos()
+			if lastSelect != nil && start <= lastSelect.End() {
+				start = lastSelect.Pos()
+			}
+			if value, ok := node.Value.(*ast.Ident); ok {
+				f.add("sends", f.at(start), value.Name)
 			}
 		case *ast.StarExpr:
 			if call, ok := node.X.(*ast.CallExpr); ok {
@@ -94,8 +109,11 @@ func (f *file) bodies(syntax *ast.File) {
 		case *ast.CommClause:
 			roles[node.Comm] = "case"
 			f.add("flow", f.at(node.Pos()), "case")
+			f.statement(node, node, node.Colon+1)
+			f.statements(node, node.Body...)
 		case *ast.CaseClause:
 			f.add("flow", f.at(node.Pos()), "case")
+			f.statements(node, node.Body...)
 		case *ast.FuncDecl:
 			functions = append(functions, node)
 		case *ast.FuncLit:
@@ -105,7 +123,11 @@ func (f *file) bodies(syntax *ast.File) {
 			}
 		case *ast.IfStmt:
 			roles[node.Body], roles[node.Else], hasElse[node.Body] = roles[node], "else", node.Else != nil
+			if next, ok := node.Else.(*ast.IfStmt); ok {
+				f.statements(node, next)
+			}
 		case *ast.BlockStmt:
+			f.statements(node, node.List...)
 			if f.add("flow", f.at(node.Lbrace), roles[node]); !hasElse[node] {
 				f.add("flow", f.at(node.Rbrace), "end")
 			}
@@ -127,6 +149,33 @@ func (f *file) bodies(syntax *ast.File) {
 				slices.ContainsFunc(header, compares), slices.Contains(header, "atomic"))
 		}
 	}
+}
+
+// statements lists those of a block or a case, without the ones that do nothing themselves.
+func (f *file) statements(parent ast.Node, list ...ast.Stmt) {
+	for _, each := range list {
+		inner := each
+		if labeled, ok := each.(*ast.LabeledStmt); ok {
+			inner = labeled.Stmt
+		}
+		switch each.(type) {
+		case *ast.CaseClause, *ast.CommClause, *ast.BlockStmt, *ast.EmptyStmt:
+			continue
+		}
+		body := token.NoPos
+		switch loop := inner.(type) {
+		case *ast.ForStmt:
+			body = loop.Body.Lbrace + 1
+		case *ast.RangeStmt:
+			body = loop.Body.Lbrace + 1
+		}
+		f.statement(each, parent, body)
+	}
+}
+
+func (f *file) statement(node, parent ast.Node, body token.Pos) {
+	kind := func(of ast.Node) string { return strings.TrimPrefix(fmt.Sprintf("%T", of), "*ast.") }
+	f.add("statements", f.at(node.Pos()), f.at(node.End()), f.line(node.Pos()), f.line(node.End()), kind(node), kind(parent), f.at(body))
 }
 
 func (f *file) assignment(whole ast.Node, target ast.Expr, operator string, value ast.Expr) {

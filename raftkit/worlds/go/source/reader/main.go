@@ -221,8 +221,6 @@ func (f *file) pack(p *packer, value interface{}) {
 	switch value := value.(type) {
 	case offset:
 		p.integer(int64(f.characters[value]))
-	case bool:
-		p.flag(value)
 	case string:
 		p.text(strings.ToValidUTF8(value, "?"))
 	case row:
@@ -230,5 +228,7 @@ func (f *file) pack(p *packer, value interface{}) {
 		for _, each := range value {
 			f.pack(p, each)
 		}
+	default:
+		p.value(value)
 	}
 }

@@ -1,14 +1,11 @@
 package main
 
-// This file is a part of each program that reads a lab's source: the reader, rewriter, tapper, prober and inspector.
+// This file is a part of each program that reads a lab's source: the reader, rewriter and inspector.
 // Each of them defines respond. It must not import go/types, which the first build of the reader would have to compile.
 
 import (
-	"fmt"
 	"go/token"
 	"os"
-	"sort"
-	"strings"
 )
 
 type (
@@ -58,34 +55,4 @@ func (p *packer) value(value interface{}) {
 	default:
 		value.(interface{ pack(*packer) }).pack(p)
 	}
-}
-
-// offsetAt and lineAt ignore //line comments, which a lab could use to hide where something stands.
-func offsetAt(at token.Pos) int { return positions.PositionFor(at, false).Offset }
-func lineAt(at token.Pos) int   { return positions.PositionFor(at, false).Line }
-
-// An editedFile gets text inserted within its lines, so a stack has the same line numbers as before.
-type editedFile struct {
-	name, text string
-	insertions []insertion
-}
-
-type insertion struct {
-	offset int
-	text   string
-}
-
-// insert adds text. Texts at the same position stand in the order of their insertion.
-func (f *editedFile) insert(at token.Pos, format string, arguments ...interface{}) {
-	f.insertions = append(f.insertions, insertion{offsetAt(at), fmt.Sprintf(format, arguments...)})
-}
-
-func (f *editedFile) newText() string {
-	sort.SliceStable(f.insertions, func(i, j int) bool { return f.insertions[i].offset < f.insertions[j].offset })
-	text, done := strings.Builder{}, 0
-	for _, inserted := range f.insertions {
-		text.WriteString(f.text[done:inserted.offset] + inserted.text)
-		done = inserted.offset
-	}
-	return text.String() + f.text[done:]
 }
