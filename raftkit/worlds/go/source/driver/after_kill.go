@@ -28,7 +28,7 @@ const (
 )
 
 // bury ends all servers as the lab's tester does, by Kill alone, and describes what remains.
-func (w *world) bury(countsEntries bool) list {
+func (w *world) bury(countsEntries bool) (remains []interface{}) {
 	runtime.RaftkitOnPlace = nil
 	var servers []*server
 	var held []*holdings
@@ -44,25 +44,21 @@ func (w *world) bury(countsEntries bool) list {
 	}
 	running := w.survivors(servers)
 	stuckKill := w.stuckKill()
-	remains := packer{}
 	for i, s := range servers {
-		threads := list{}
+		var threads []interface{}
 		for _, each := range running {
 			if each.server == s {
-				threads.count++
-				threads.values.table(4)
-				threads.values.fields(each.asSurvivor())
+				threads = append(threads, each.asSurvivor())
 			}
 		}
 		hidden, holder := held[i].hidden()
-		remains.table(8)
-		remains.fields([]field{
+		remains = append(remains, []field{
 			{"server", s.number}, {"threads", threads}, {"entries", held[i].entries},
 			{"hidden", hidden}, {"hidden_by", clip(holder)},
 			{"stuck_start", s.stuckStart()}, {"start_raised", clip(s.startPanic)}, {"stuck_kill", stuckKill},
 		})
 	}
-	return list{len(servers), remains}
+	return remains
 }
 
 // survivors kills the servers that have a Kill, lets time pass, and returns their goroutines that keep running.
@@ -84,7 +80,7 @@ func (w *world) survivors(servers []*server) []goroutine {
 	turns, seconds := map[uint64]uint8{}, map[uint64]int{}
 	for second := 1; second <= graceSeconds+watchedSeconds; second++ {
 		time.Sleep(time.Second)
-		sendBeat()
+		sendMessage("Beat")
 		for i := 0; second == 1 && i < len(killed); i++ {
 			killed[i].startAfterKill()
 		}
@@ -114,7 +110,7 @@ func (w *world) stuckKill() interface{} {
 			return open[0].asStuck()
 		}
 		time.Sleep(time.Second)
-		sendBeat()
+		sendMessage("Beat")
 	}
 }
 
@@ -147,11 +143,8 @@ func (s *server) stuckStart() interface{} {
 }
 
 // asStuck returns a goroutine as a StuckThread.
-func (g goroutine) asStuck() raw {
-	thread := packer{}
-	thread.table(4)
-	thread.fields([]field{{"server", g.server.number}, {"name", g.name}, {"waits_for", g.state}, {"stack", clip(g.stack)}})
-	return raw(thread)
+func (g goroutine) asStuck() []field {
+	return []field{{"server", g.server.number}, {"name", g.name}, {"waits_for", g.state}, {"stack", clip(g.stack)}}
 }
 
 // asSurvivor names a goroutine by its outermost function, and gives the place where it waits.

@@ -39,7 +39,7 @@ func untilMoment(at int64) time.Duration { return time.Duration(at - now()) }
 func setClock(map[string]interface{})           {}
 func allowStops()                               {}
 func (w *world) watchHabits()                   {}
-func (w *world) bury(bool) list                 { return list{} }
+func (w *world) bury(bool) []interface{}        { return nil }
 func (s *server) checkLocks(int, string, int64) {}
 
 // collect leaves it to the collector.

@@ -60,12 +60,10 @@ func Run() {
 		}
 		switch frame["type"] {
 		case "Look":
-			send(w.look())
+			sendMessage("Seen", field{"threads", w.look()})
 		case "Bury":
 			setNow(frame["now_ns"].(int64))
-			p := packer{}
-			p.message("Buried", field{"remains", w.bury(frame["holdings"].(bool))})
-			send(p)
+			sendMessage("Buried", field{"remains", w.bury(frame["holdings"].(bool))})
 		default:
 			w.run(frame["from_ns"].(int64), frame["until_ns"].(int64), frame["inbox"].([]interface{}))
 		}
@@ -84,7 +82,7 @@ func (w *world) run(from int64, until int64, inbox []interface{}) {
 		w.wait(untilMoment(min(until, now()+int64(beat))))
 		settle()
 		if !w.hasSpoken() && now() < until {
-			sendBeat()
+			sendMessage("Beat")
 		}
 	}
 	if logsAreFree() {
@@ -94,9 +92,9 @@ func (w *world) run(from int64, until int64, inbox []interface{}) {
 	send(w.stopped())
 }
 
-func sendBeat() {
+func sendMessage(kind string, fields ...field) {
 	p := packer{}
-	p.message("Beat")
+	p.message(kind, fields...)
 	send(p)
 }
 

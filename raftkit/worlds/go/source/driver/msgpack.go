@@ -99,28 +99,53 @@ func (p *packer) message(kind string, fields ...field) {
 func (p *packer) fields(fields []field) {
 	for _, each := range fields {
 		p.text(each.name)
-		switch value := each.value.(type) {
-		case nil:
-			p.nothing()
-		case raw:
-			*p = append(*p, value...)
-		case list:
-			p.array(value.count)
-			*p = append(*p, value.values...)
-		case bool:
-			p.flag(value)
-		case int:
-			p.integer(int64(value))
-		case int64:
-			p.integer(value)
-		case string:
-			p.text(value)
-		case []byte:
-			p.bytes(value)
-		default:
-			panic(fmt.Sprintf("no field of a message: %T", value))
-		}
+		p.put(each.value)
 	}
+}
+
+// put writes a value. Fields become a map.
+func (p *packer) put(value interface{}) {
+	switch value := value.(type) {
+	case nil:
+		p.nothing()
+	case raw:
+		*p = append(*p, value...)
+	case list:
+		p.array(value.count)
+		*p = append(*p, value.values...)
+	case bool:
+		p.flag(value)
+	case int:
+		p.integer(int64(value))
+	case int64:
+		p.integer(value)
+	case string:
+		p.text(value)
+	case []byte:
+		p.bytes(value)
+	case []field:
+		p.table(len(value))
+		p.fields(value)
+	case []string:
+		p.array(len(value))
+		for _, text := range value {
+			p.text(text)
+		}
+	case []interface{}:
+		p.array(len(value))
+		for _, part := range value {
+			p.put(part)
+		}
+	default:
+		panic(fmt.Sprintf("no field of a message: %T", value))
+	}
+}
+
+// packed returns a value in MessagePack.
+func packed(value interface{}) []byte {
+	p := packer{}
+	p.put(value)
+	return p
 }
 
 // An unpacker reads it: nil, bool, int64, uint64, float64, string, []byte, []interface{}, map[string]interface{}.

@@ -13,8 +13,8 @@ func (s *server) declare() {
 }
 
 // invoke calls a method of an optional part. The harness asks only for those that the package has declared.
-func (s *server) invoke(call int64, method string, packed []byte) {
-	args := (&unpacker{packed}).value().([]interface{})
+func (s *server) invoke(call int64, method string, data []byte) {
+	args := (&unpacker{data}).value().([]interface{})
 	switch method {
 	case "read_index":
 		type reader interface{ ReadIndex() (int, bool) }

@@ -145,9 +145,7 @@ func (w *world) dies() {
 		at = w.from // without the lines, the judge would not learn that the clock has moved
 	}
 	if w.printed.count > 0 {
-		p := packer{}
-		p.message("Stopped", field{"now_ns", at}, field{"next_ns", at}, field{"outputs", w.printed})
-		send(p)
+		sendMessage("Stopped", field{"now_ns", at}, field{"next_ns", at}, field{"outputs", w.printed})
 	}
 }
 
@@ -230,16 +228,12 @@ func (w *world) goroutines(isWanted func(s *server, goid uint64, q question) boo
 }
 
 // look describes every goroutine of every live server.
-func (w *world) look() []byte {
-	threads, found := packer{}, w.goroutines(func(s *server, _ uint64, _ question) bool { return !s.cut.Load() })
-	for _, each := range found {
-		threads.table(6)
-		threads.fields([]field{
+func (w *world) look() (threads []interface{}) {
+	for _, each := range w.goroutines(func(s *server, _ uint64, _ question) bool { return !s.cut.Load() }) {
+		threads = append(threads, []field{
 			{"server", each.server.number}, {"name", each.name}, {"waits_for", each.state}, {"stack", clip(each.stack)},
 			{"asked_ns", each.askedAt}, {"has_ended", false},
 		})
 	}
-	p := packer{}
-	p.message("Seen", field{"threads", list{len(found), threads}})
-	return p
+	return threads
 }

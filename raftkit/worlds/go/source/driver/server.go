@@ -127,21 +127,12 @@ func (w *world) take(m map[string]interface{}) {
 		offered := commandOf(m["command"].([]byte))
 		s.ask("Start", m["call"].(int64), func() raw {
 			index, term, leads := s.start(offered)
-			p := packer{}
-			p.array(3)
-			p.integer(index)
-			p.integer(term)
-			p.flag(leads)
-			return raw(p)
+			return packed([]interface{}{index, term, leads})
 		})
 	case "GetState":
 		s.ask("GetState", m["call"].(int64), func() raw {
 			term, leads := s.state()
-			p := packer{}
-			p.array(2)
-			p.integer(term)
-			p.flag(leads)
-			return raw(p)
+			return packed([]interface{}{term, leads})
 		})
 	case "Snapshot":
 		s.snapshot(m["call"].(int64), line, int(m["index"].(int64)), m["snapshot"].([]byte))

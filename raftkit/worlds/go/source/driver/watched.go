@@ -125,15 +125,5 @@ func (w *world) sayRecords() {
 		return
 	}
 	hasSaidIncomplete = !isComplete
-	p := &w.outputs
-	p.table(3)
-	p.text("type")
-	p.text("Recorded")
-	p.text("is_complete")
-	p.flag(isComplete)
-	p.text("records")
-	p.number(0xc6, uint64(5+len(data)), 4)
-	p.number(0xdd, uint64(count), 4)
-	*p = append(*p, data...)
-	w.count++
+	w.addOutput("Recorded", field{"is_complete", isComplete}, field{"records", packed(list{count, data})})
 }

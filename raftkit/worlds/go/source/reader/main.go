@@ -37,14 +37,14 @@ func respond(request table) (answers row) {
 	return answers
 }
 
-func answer(name, text, tags string) (p packer) {
+func answer(name, text, tags string) []byte {
 	f := &file{text: text, characters: make([]int32, len(text)+1), lists: map[string]row{}, passedTo: map[offset]string{}}
 	for i := 0; i < len(text); i++ {
 		if f.characters[i+1] = f.characters[i]; utf8.RuneStart(text[i]) {
 			f.characters[i+1]++
 		}
 	}
-	var trees packer
+	var trees []byte
 	syntax, err := f.parse("", 0, len(text))
 	if err == nil {
 		f.declarations(syntax)
@@ -59,17 +59,14 @@ func answer(name, text, tags string) (p packer) {
 			f.declarations(part)
 		}
 	}
-	p.table(len(f.lists) + 4)
-	p.text("syntax_error")
-	p.text(firstError(err))
-	p.text("packed_outline")
-	p.bytes(trees)
-	p.fields([]field{{"is_built", f.isBuilt(name, tags)}, {"is_built_in_virtual_time", f.isBuilt(name, tags+",faketime")}})
-	for key, list := range f.lists {
-		p.text(key)
-		f.pack(&p, list)
+	fields := []field{
+		{"syntax_error", firstError(err)}, {"packed_outline", trees},
+		{"is_built", f.isBuilt(name, tags)}, {"is_built_in_virtual_time", f.isBuilt(name, tags+",faketime")},
 	}
-	return p
+	for key, list := range f.lists {
+		fields = append(fields, field{key, f.forPython(list)})
+	}
+	return packed(fields)
 }
 
 // firstError returns a line, a column and a message, in the form of the compiler's.
@@ -217,18 +214,17 @@ func (f *file) at(position token.Pos) offset {
 	return offset(max(0, min(int(position)+f.shift, len(f.text))))
 }
 
-func (f *file) pack(p *packer, value interface{}) {
+// forPython counts offsets in characters, and makes texts valid. It changes a row in place.
+func (f *file) forPython(value interface{}) interface{} {
 	switch value := value.(type) {
 	case offset:
-		p.integer(int64(f.characters[value]))
+		return int(f.characters[value])
 	case string:
-		p.text(strings.ToValidUTF8(value, "?"))
+		return strings.ToValidUTF8(value, "?")
 	case row:
-		p.array(len(value))
-		for _, each := range value {
-			f.pack(p, each)
+		for i, each := range value {
+			value[i] = f.forPython(each)
 		}
-	default:
-		p.value(value)
 	}
+	return value
 }

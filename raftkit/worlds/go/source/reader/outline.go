@@ -343,23 +343,14 @@ func (o *outline) formOf(name *ast.Ident) int {
 	return variableForm
 }
 
-func (t *tree) pack(p *packer) {
-	p.array(5)
-	p.integer(int64(t.form))
-	p.text(t.name)
-	p.integer(int64(t.line))
-	p.integer(int64(t.end))
-	p.array(len(t.parts))
-	for _, each := range t.parts {
-		each.pack(p)
+func (t *tree) row() row { return row{t.form, t.name, t.line, t.end, rows(t.parts)} }
+
+func rows(trees []*tree) (all row) {
+	for _, each := range trees {
+		all = append(all, each.row())
 	}
+	return all
 }
 
 // packed returns the outline in MessagePack, so that only those who need it have to decode it.
-func (o *outline) packed() (p packer) {
-	p.array(len(o.trees))
-	for _, each := range o.trees {
-		each.pack(&p)
-	}
-	return p
-}
+func (o *outline) packed() []byte { return packed(rows(o.trees)) }

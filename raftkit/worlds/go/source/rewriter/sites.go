@@ -299,5 +299,5 @@ func add(names []string, name string) []string {
 }
 
 func (s *site) row(file string) row {
-	return row{file, s.line, s.lastLine, s.function, s.kind, s.parent, s.branch, s.assigns, s.reads, s.calls, s.syntax}
+	return row{file, s.line, s.lastLine, s.function, s.kind, s.parent, s.branch, s.assigns, s.reads, s.calls, s.syntax.row()}
 }
