@@ -3,6 +3,7 @@
 import os
 from random import Random
 
+import msgspec
 import pytest
 
 from raftkit.worlds.go import (
@@ -52,12 +53,8 @@ def test_old_logs_do_not_crowd_out_the_settings(package):
 
 
 def as_the_debugged_program_reads(saved):
-    files = []
-    while saved:
-        name, size, saved = saved.split(b"\0", 2)
-        files.append(LabFile(EntryKind(chr(name[0])), os.fsdecode(name[1:]), saved[: int(size)]))
-        saved = saved[int(size) :]
-    return files
+    entries = msgspec.msgpack.decode(saved, type=list[tuple[EntryKind, bytes, bytes]])
+    return [LabFile(kind, os.fsdecode(name), data) for kind, name, data in entries]
 
 
 def test_any_files_can_be_put_beside_a_debugged_program(tmp_path):

@@ -80,33 +80,20 @@ func renewFolder(folder string) {
 
 // writeLabFiles makes the copy of the lab's folders and data. raftkit/worlds/go/_lab_files.py has the format.
 func writeLabFiles(top string) {
-	rest := mapFile("files", 1)
-	next := func() string {
-		end := 0
-		for rest[end] != 0 {
-			end++
-		}
-		word := string(rest[:end])
-		rest = rest[end+1:]
-		return word
-	}
-	for len(rest) > 1 {
-		entry := next()
-		size, err := strconv.Atoi(next())
-		must(err)
-		switch path := top + entry[1:]; entry[0] {
-		case 'd':
+	for _, each := range (&unpacker{mapFile("files", 0)}).value().([]interface{}) {
+		entry := each.([]interface{})
+		switch path := top + string(entry[1].([]byte)); entry[0] {
+		case "d":
 			must(syscall.Mkdir(path, 0o700))
-		case 'l':
+		case "l":
 			syscall.Symlink("package", path) // the package may have that very name
-		case 'f':
+		case "f":
 			fd, err := syscall.Open(path, syscall.O_WRONLY|syscall.O_CREAT, 0o600)
 			must(err)
-			_, err = syscall.Write(fd, rest[:size])
+			_, err = syscall.Write(fd, entry[2].([]byte))
 			must(err)
 			must(syscall.Close(fd))
 		}
-		rest = rest[size:]
 	}
 }
 
