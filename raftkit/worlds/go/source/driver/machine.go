@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"strings"
 	"time"
+	"unsafe"
 )
 
 // After so long, nothing of a killed server runs any more. The tests of rsm wait as long for calls to end.
@@ -121,7 +122,7 @@ func (m *machine) awaits(call int64, answer chan []byte) (done func()) {
 // kill calls Kill of each part. The edition of 2026 has none: there the tester ends a process.
 func (m *machine) kill() {
 	m.cut.Store(true)
-	m.watchCut()
+	recorder.Cut(unsafe.Pointer(m.server))
 	var awaited map[int64]chan []byte
 	m.world.locked(func() {
 		delete(m.world.servers, int(m.number))

@@ -169,7 +169,7 @@ func (w *world) stopped() []byte {
 	at := min(now(), w.until)
 	next := max(nextMoment(), at)
 	w.sayRecords()
-	watchStop()
+	recorder.Stop()
 	w.frame = w.frame[:0]
 	w.frame.message("Stopped", field{"now_ns", at}, field{"next_ns", next}, field{"outputs", list{w.count, w.outputs}})
 	w.outputs, w.count, w.printed = w.outputs[:0], 0, list{0, w.printed.values[:0]}

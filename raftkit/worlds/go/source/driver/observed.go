@@ -51,7 +51,7 @@ func (Observer) Makes(applyCh interface{}) {
 	defer runtime.RaftkitHide()()
 	if m := running(); m != nil {
 		m.applyCh = reflect.ValueOf(applyCh).UnsafePointer()
-		m.watch(applyCh)
+		recorder.Create(unsafe.Pointer(m.server), m.number, m.incarnation, applyCh)
 	}
 }
 
@@ -59,7 +59,7 @@ func (Observer) Made(rf interface{}, state func() (int64, bool)) {
 	defer runtime.RaftkitHide()()
 	if m := running(); m != nil {
 		m.rf, m.state = rf, state
-		watchMade(rf)
+		recorder.Made(rf)
 	}
 }
 
@@ -95,7 +95,8 @@ func (Observer) Installs(agrees bool) {
 
 func (m *machine) received(message reflect.Value) {
 	m.settleOffer()
-	m.watchApply(appliedIndex(message))
+	taken, isSnapshot := appliedIndex(message)
+	recorder.Takes(unsafe.Pointer(m.server), taken, isSnapshot)
 	if index, isCommand := commandIndex(message); isCommand {
 		m.applied = index
 		m.emit("ApplySeen", append(m.from(), field{"index", index}, field{"command", view(fieldOf(message, "Command"))})...)

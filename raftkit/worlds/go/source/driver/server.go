@@ -66,9 +66,9 @@ func (s *server) spawn(name string, f func()) {
 		runtime.RaftkitSetLabel(unsafe.Pointer(s))
 		w, goid := s.world, runtime.RaftkitGoid()
 		w.locked(func() { w.asked[goid] = q })
-		watchQuestion(true)
+		recorder.Keep(true)
 		f()
-		watchQuestion(false)
+		recorder.Keep(false)
 		w.locked(func() { delete(w.asked, goid) })
 	}()
 }
@@ -120,7 +120,7 @@ func (w *world) take(m map[string]interface{}) {
 	switch m["type"] {
 	case "KillServer":
 		s.cut.Store(true)
-		s.watchCut()
+		recorder.Cut(unsafe.Pointer(s))
 		w.locked(func() { delete(w.servers, int(s.number)) })
 		s.kill()
 	case "Start":
@@ -150,7 +150,7 @@ func (w *world) take(m map[string]interface{}) {
 	case "TakeApply":
 		s.taken <- struct{}{}
 	case "ReportLocks":
-		s.reportLocks()
+		recorder.ReportLocks(unsafe.Pointer(s))
 	}
 }
 
@@ -188,7 +188,9 @@ func (w *world) create(m map[string]interface{}) {
 		allowStops()
 	}
 	s.checksSnapshots = m["checks_snapshots"] == true
-	watchOnlyFields(m["fields_only"] == true)
+	if m["fields_only"] == true {
+		recorder.OmitStatements()
+	}
 	created = append(created, incarnation{s.number, s.incarnation})
 	w.locked(func() { w.servers[int(s.number)] = s })
 	peers := make([]Peer, s.servers)
@@ -205,7 +207,7 @@ func (w *world) create(m map[string]interface{}) {
 		return
 	}
 	prepared := theLab.Prepare(ends, int(s.number), s.disk(m), firstVoters(m))
-	s.watch(prepared.ApplyCh)
+	recorder.Create(unsafe.Pointer(s), s.number, s.incarnation, prepared.ApplyCh)
 	go func() {
 		if !s.tester.readsDuringMake {
 			<-s.made
@@ -215,7 +217,7 @@ func (w *world) create(m map[string]interface{}) {
 	s.spawn("Make", func() {
 		lifecycle.step()
 		rf, start, state := prepared.Make()
-		watchMade(rf)
+		recorder.Made(rf)
 		s.lab = lab{rf, start, state}
 		w.addServices(rf)
 		lifecycle.step()
@@ -351,7 +353,7 @@ func (s *server) handle(call int64, line int64, source int64, method string, arg
 		if !ok {
 			return
 		}
-		watchReceived(line)
+		recorder.Received(line)
 		receiver, kind := s.rf, "rf *Raft"
 		if s.kv != nil {
 			receiver, kind, method = s.kv.receiver(source, method)

@@ -47,7 +47,7 @@ func (s *server) releaseService() {
 // apply hands on a message. Its fields are found by their names: older editions have fewer, students add others.
 func (s *server) apply(message reflect.Value) {
 	takenFor, index := s.tester.read(message, s.checksSnapshots)
-	s.watchApply(index, takenFor == asSnapshot)
+	recorder.Takes(unsafe.Pointer(s), index, takenFor == asSnapshot)
 	s.caller.step()
 	// The check before the build sees neither types nor what another package declares. Snapshots only cost their tests.
 	if lacking := lackingField(message); lacking != "" && !flagOf(message, "SnapshotValid") {
@@ -98,7 +98,7 @@ func (s *server) reportLacking(message reflect.Value) {
 func (s *server) snapshot(call int64, line int64, index int, data []byte) {
 	s.snapshots.Add(1)
 	s.ask("Snapshot", call, func() raw {
-		watchReceived(line)
+		recorder.Received(line)
 		if take := s.snapshotter(index, data); take != nil {
 			s.caller.do(take)
 		} else {

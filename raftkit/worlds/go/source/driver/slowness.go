@@ -49,9 +49,7 @@ func hasPlaces(frame runtime.Frame) bool {
 }
 
 func onHeld(place int, operation string, pause int64, isInGap bool, site string) {
-	if recorder != nil {
-		recorder.Held(operation, pause)
-	}
+	recorder.Held(operation, pause)
 	s := speaker()
 	s.world.emit("HeldAtPlace", append(s.from(),
 		field{"place", place}, field{"operation", operation}, field{"pause_ns", pause},

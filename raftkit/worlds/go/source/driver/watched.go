@@ -22,68 +22,28 @@ type Recorder struct {
 	Take                      func() (data []byte, count int, isComplete bool)
 }
 
-var recorder *Recorder
+// The recorder of any other run does nothing. It has only literals, so the linker fills it in.
+var recorder = Recorder{
+	Create:         func(unsafe.Pointer, int64, int64, interface{}) {},
+	Takes:          func(unsafe.Pointer, int64, bool) {},
+	Cut:            func(unsafe.Pointer) {},
+	ReportLocks:    func(unsafe.Pointer) {},
+	Made:           func(interface{}) {},
+	Keep:           func(bool) {},
+	Held:           func(string, int64) {},
+	Received:       func(int64) {},
+	Stop:           func() {},
+	OmitStatements: func() {},
+}
+
+var isWatched bool
 
 // Watch follows Init, if the run is watched.
-func Watch(with Recorder) { recorder = &with }
-
-func watchOnlyFields(isAsked bool) {
-	if recorder != nil && isAsked {
-		recorder.OmitStatements()
-	}
-}
-
-func (s *server) watch(applyCh interface{}) {
-	if recorder != nil {
-		recorder.Create(unsafe.Pointer(s), s.number, s.incarnation, applyCh)
-	}
-}
-
-func (s *server) watchCut() {
-	if recorder != nil {
-		recorder.Cut(unsafe.Pointer(s))
-	}
-}
-
-func (s *server) watchApply(index int64, isSnapshot bool) {
-	if recorder != nil {
-		recorder.Takes(unsafe.Pointer(s), index, isSnapshot)
-	}
-}
-
-func (s *server) reportLocks() {
-	if recorder != nil {
-		recorder.ReportLocks(unsafe.Pointer(s))
-	}
-}
-
-func watchMade(rf interface{}) {
-	if recorder != nil {
-		recorder.Made(rf)
-	}
-}
-
-func watchQuestion(isOpen bool) {
-	if recorder != nil {
-		recorder.Keep(isOpen)
-	}
-}
-
-func watchReceived(line int64) {
-	if recorder != nil {
-		recorder.Received(line)
-	}
-}
-
-func watchStop() {
-	if recorder != nil {
-		recorder.Stop()
-	}
-}
+func Watch(with Recorder) { recorder, isWatched = with, true }
 
 // watchOutput is called before an output of a server.
 func (s *server) watchOutput(kind string) {
-	if recorder == nil {
+	if !isWatched {
 		return
 	}
 	if kind == "ApplyMessage" || kind == "ApplySeen" {
@@ -101,7 +61,7 @@ type delivery struct{ call, line int64 }
 var deliveries []delivery
 
 func watchDelivery(call int64, line int64) {
-	if recorder != nil {
+	if isWatched {
 		deliveries = append(deliveries, delivery{call, line})
 	}
 }
@@ -117,7 +77,7 @@ var hasSaidIncomplete bool
 
 // sayRecords adds the new records to the outputs. It is called where the world stops anyway.
 func (w *world) sayRecords() {
-	if recorder == nil {
+	if !isWatched {
 		return
 	}
 	data, count, isComplete := recorder.Take()
