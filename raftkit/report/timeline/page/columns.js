@@ -29,20 +29,25 @@ export class Names {
 }
 
 /**
- * The first position whose value is not below ``value``.
- * @param {ArrayLike<number>} sorted
- * @param {number} value
+ * The first of ``length`` positions that is not before what is sought.
+ * @param {number} length
+ * @param {(position: number) => boolean} isBefore
  * @returns {number}
  */
-export function lowerBound(sorted, value) {
+export function bisect(length, isBefore) {
   let low = 0;
-  let high = sorted.length;
+  let high = length;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (sorted[middle] < value) low = middle + 1;
+    if (isBefore(middle)) low = middle + 1;
     else high = middle;
   }
   return low;
+}
+
+/** The first position whose value is not below ``value``. @param {ArrayLike<number>} sorted @param {number} value */
+export function lowerBound(sorted, value) {
+  return bisect(sorted.length, (position) => sorted[position] < value);
 }
 
 /**
@@ -53,14 +58,7 @@ export function lowerBound(sorted, value) {
  * @returns {number}
  */
 export function lowerBoundBy(indexes, column, value) {
-  let low = 0;
-  let high = indexes.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (column[indexes[middle]] < value) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return bisect(indexes.length, (position) => column[indexes[position]] < value);
 }
 
 /**

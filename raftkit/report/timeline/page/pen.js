@@ -2,7 +2,7 @@
  * Small tools for drawing: text that fits, and spans that are in view.
  */
 
-import { lowerBound } from "./columns.js";
+import { bisect, lowerBound } from "./columns.js";
 
 /** @typedef {import("./draw.js").Scene} Scene */
 /** @typedef {import("./spans.js").Span} Span */
@@ -46,14 +46,9 @@ export function widthOf(ink, text) {
 export function fitting(ink, text, room) {
   if (room < 14) return "";
   if (widthOf(ink, text) <= room) return text;
-  let low = 0;
-  let high = Math.min(text.length, Math.ceil(room / 3));
-  while (low < high) {
-    const middle = (low + high + 1) >> 1;
-    if (ink.measureText(`${text.slice(0, middle)}…`).width <= room) low = middle;
-    else high = middle - 1;
-  }
-  return low ? `${text.slice(0, low).trimEnd()}…` : "";
+  const longest = Math.min(text.length, Math.ceil(room / 3));
+  const length = bisect(longest, (last) => ink.measureText(`${text.slice(0, last + 1)}…`).width <= room);
+  return length ? `${text.slice(0, length).trimEnd()}…` : "";
 }
 
 /**
@@ -67,25 +62,14 @@ export function fitting(ink, text, room) {
 export function eachInView({ layout }, spans, draw) {
   const { view, left, width } = layout;
   let drawn = -Infinity;
-  for (let i = firstReaching(spans, view.from); i < spans.length && spans[i].from <= view.to; i += 1) {
+  const first = bisect(spans.length, (position) => spans[position].to < view.from);
+  for (let i = first; i < spans.length && spans[i].from <= view.to; i += 1) {
     const start = Math.max(layout.x(spans[i].from), left - 2);
     const end = Math.min(layout.x(spans[i].to), width + 2);
     if (end < drawn + 0.5) continue;
     draw(spans[i], start, Math.max(end, start + 1));
     drawn = end;
   }
-}
-
-/** @param {readonly Span[]} spans @param {number} ns */
-function firstReaching(spans, ns) {
-  let low = 0;
-  let high = spans.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (spans[middle].to < ns) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 /**
