@@ -13,6 +13,7 @@ import { drawPauses } from "./draw_pauses.js";
 import { drawSelection } from "./draw_selection.js";
 import { drawFlags, drawSteps, drawWeather } from "./draw_steps.js";
 import { drawStory, reserveNumbers } from "./draw_story.js";
+import { clipped } from "./pen.js";
 
 /**
  * What a layer draws with.
@@ -73,20 +74,4 @@ function fadeBehindTheEnd({ ink, layout, theme, model }) {
   ink.globalAlpha = 0.35;
   ink.fillRect(Math.max(layout.x(model.end), layout.left), layout.lanesY, layout.width, layout.height);
   ink.globalAlpha = 1;
-}
-
-/**
- * Draws right of and below a point only.
- * @param {Scene} scene
- * @param {number} left
- * @param {number} top
- * @param {() => void} draw
- */
-function clipped({ ink, layout }, left, top, draw) {
-  ink.save();
-  ink.beginPath();
-  ink.rect(left, top, layout.width - left, layout.height - top);
-  ink.clip();
-  draw();
-  ink.restore();
 }

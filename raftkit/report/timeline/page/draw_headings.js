@@ -3,7 +3,7 @@
  */
 
 import { STEP } from "./layout.js";
-import { groupOf, nameOf } from "./names.js";
+import { groupName, nameOf } from "./names.js";
 import { fitting, font } from "./pen.js";
 import { roleName } from "./states.js";
 
@@ -31,7 +31,7 @@ export function drawHeadings(scene) {
     ink.fillStyle = theme.colours.ink;
     ink.fillText(`S${server}`, start, layout.isNarrow || !state ? y : y - 8);
     if (state && !layout.isNarrow) {
-      small(scene, groupOf(scene.model.began, server), start + 34, y - 8);
+      small(scene, groupName(scene.model.began, server), start + 34, y - 8);
       const term = state.term === null ? "" : ` T${state.term}`;
       small(scene, `${roleName(state)}${state.role === "down" ? "" : term}`, start, y + 9);
     }

@@ -5,7 +5,7 @@
 import { markHeight } from "./draw_marks.js";
 import { head, methodColour, pathOf, trace } from "./draw_messages.js";
 import { AXIS } from "./layout.js";
-import { between } from "./pen.js";
+import { between, clipped } from "./pen.js";
 
 /** @typedef {import("./draw.js").Scene} Scene */
 
@@ -24,7 +24,7 @@ export function drawSelection(scene) {
   ink.lineTo(x + 5, AXIS - 7);
   ink.lineTo(x, AXIS);
   ink.fill();
-  drawWay(scene);
+  clipped(scene, layout.left, layout.lanesY, () => drawWay(scene));
   const place = placeOf(scene, selected);
   if (!place) return;
   ink.strokeStyle = theme.colours.paper;
@@ -51,13 +51,7 @@ export function placeOf({ layout, model, filter }, event) {
 
 /** @param {Scene} scene */
 function drawWay(scene) {
-  const { ink, model, filter, selected, layout } = scene;
-  const message = model.message[selected];
-  if (message < 0) return;
-  ink.save();
-  ink.beginPath();
-  ink.rect(layout.left, layout.lanesY, layout.width, layout.height);
-  ink.clip();
+  const { ink, model, filter, selected } = scene;
   for (const event of model.journey(selected)) {
     const arrow = filter.arrowAt.get(event);
     if (!arrow) continue;
@@ -73,7 +67,6 @@ function drawWay(scene) {
       ink.fill();
     }
   }
-  ink.restore();
 }
 
 /** Ticks under the axis. @param {Scene} scene */

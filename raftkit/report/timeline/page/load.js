@@ -2,6 +2,8 @@
  * Reads what the page carries: the result as JSON, the trace as base64 of gzip.
  */
 
+import { byId } from "./dom.js";
+
 /**
  * A step on the way to a failure; ``line`` is that of the trace which shows it, from 1, or 0.
  * @typedef {{text: string, at_ns: number | null, line: number, is_about_message?: boolean}} Moment
@@ -121,7 +123,5 @@ async function unpacked(id) {
 
 /** @param {string} id */
 function content(id) {
-  const element = document.getElementById(id);
-  if (!element) throw new Error(`the page has no #${id}`);
-  return element.textContent ?? "";
+  return byId(id).textContent ?? "";
 }

@@ -14,15 +14,17 @@ export function nameOf(machine) {
   return machine >= firstClerk ? `C${machine - firstClerk}` : `S${machine}`;
 }
 
+/** The position of a server's group; -1 if it has none, or the trace names no groups. @param {import("./events.js").Event} began @param {number} server */
+export function groupOf(began, server) {
+  let end = 0;
+  return (Array.isArray(began.groups) ? began.groups : []).findIndex((group) => server < (end += Number(group?.[1])));
+}
+
 /**
  * The name of a server's Raft group, without the word that the course's tester puts first; empty if there is one group.
  * @param {import("./events.js").Event} began @param {number} server @returns {string}
  */
-export function groupOf(began, server) {
-  let end = 0;
-  for (const group of Array.isArray(began.groups) ? began.groups : []) {
-    end += Number(group?.[1]);
-    if (server < end) return String(group[0]).replace(/^server-/, "").replace(/[^\w.-]/g, "?");
-  }
-  return "";
+export function groupName(began, server) {
+  const group = groupOf(began, server);
+  return group < 0 ? "" : String(began.groups[group][0]).replace(/^server-/, "").replace(/[^\w.-]/g, "?");
 }

@@ -106,12 +106,7 @@ function around(app) {
   const { model, filter, selected } = app;
   const middle = lowerBound(filter.events, selected);
   const near = [...filter.events.slice(Math.max(middle - AROUND, 0), middle + AROUND + 1)];
-  const items = near.map((event) => {
-    const name = model.sentence(event);
-    const item = link(app, event, name, micros(model.at[event]));
-    if (event === selected) item.setAttribute("aria-current", "true");
-    return el("li", {}, item);
-  });
+  const items = near.map((event) => el("li", {}, link(app, event, model.sentence(event), micros(model.at[event]))));
   return section("events before and after", el("ol", { class: "around" }, ...items));
 }
 

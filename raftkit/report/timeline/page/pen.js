@@ -82,3 +82,19 @@ export function eachInView({ layout }, spans, draw) {
 export function between(sorted, from, to) {
   return [lowerBound(sorted, from), lowerBound(sorted, to + 1)];
 }
+
+/**
+ * Draws right of and below a point only.
+ * @param {Scene} scene
+ * @param {number} left
+ * @param {number} top
+ * @param {() => void} draw
+ */
+export function clipped({ ink, layout }, left, top, draw) {
+  ink.save();
+  ink.beginPath();
+  ink.rect(left, top, layout.width - left, layout.height - top);
+  ink.clip();
+  draw();
+  ink.restore();
+}

@@ -10,7 +10,7 @@ import { brief, visible } from "./text.js";
 /** @typedef {{from: number, to: number}} Span */
 /** @typedef {Span & {role: ServerState["role"], term: number | null}} RoleSpan */
 /** @typedef {Span & {name: string}} WeatherSpan */
-/** @typedef {Span & {step: string, text: string, line: number, event: number}} StepSpan */
+/** @typedef {Span & {step: string, text: string, event: number}} StepSpan */
 /** @typedef {Span & {operation: number, text: string}} CallSpan */
 /** @typedef {{at: number[], value: number[]}} Rises */
 
@@ -54,13 +54,13 @@ export class Spans {
     const at = e.at_ns;
     switch (e.event) {
       case "server_crashed":
-        open(this.down[e.server], { from: at, to: Infinity });
+        this.down[e.server]?.push({ from: at, to: Infinity });
         for (const pause of this.held[e.server] ?? []) pause.to = Math.min(pause.to, at);
         break;
       case "server_created": close(this.down[e.server], at); break;
       case "disconnected":
         // The harness disconnects servers that are cut off already: before their first connection, for one.
-        if (this.wasConnected.delete(e.server)) open(this.cut[e.server], { from: at, to: Infinity });
+        if (this.wasConnected.delete(e.server)) this.cut[e.server]?.push({ from: at, to: Infinity });
         break;
       case "connected":
         this.wasConnected.add(e.server);
@@ -126,7 +126,7 @@ export class Spans {
     const depth = String(e.step).split(" ")[0].split(".").length - 1;
     while (this.steps.length <= depth) this.steps.push([]);
     for (let below = depth; below < this.steps.length; below += 1) close(this.steps[below], e.at_ns);
-    this.steps[depth].push({ from: e.at_ns, to: Infinity, step: String(e.step), text: String(e.text), line: e.line, event: number });
+    this.steps[depth].push({ from: e.at_ns, to: Infinity, step: String(e.step), text: String(e.text), event: number });
   }
 
   /** @private @param {number} server @param {ServerState} state @param {number} at */
@@ -148,11 +148,6 @@ export class Spans {
       commits.value.push(state.commit);
     }
   }
-}
-
-/** @param {Span[] | undefined} spans @param {Span} span */
-function open(spans, span) {
-  spans?.push(span);
 }
 
 /** @param {Span[] | undefined} spans @param {number} at */

@@ -20,7 +20,6 @@ export class Theme {
     this.read = (name) => style.getPropertyValue(`--${name}`).trim();
     this.colours = /** @type {Colours} */ (Object.fromEntries(NAMES.map((name) => [name, this.read(name)])));
     this.font = style.getPropertyValue("font-family") || "sans-serif";
-    this.mono = this.read("mono") || "monospace";
     /** @private @type {Map<string, CanvasPattern | string>} */
     this.patterns = new Map();
   }
