@@ -49,6 +49,8 @@ OWN_SCOPES = (
     ast.pattern,
     ast.JoinedStr,
 )
+_OVERWRITING = frozenset({"CopyFrom", "MergeFrom", "ParseFromString", "__setattr__", "setattr", "update"})
+"""These calls may give an entry another term, and leave it in its place in the log. The first three are protobuf's."""
 _OPERANDS = (ast.Name, ast.Attribute, ast.Subscript, ast.Call, ast.BinOp)
 
 
@@ -221,6 +223,8 @@ def _written_containers(statement: SourceStatement, in_module: Container[str]) -
     """Return the names of the fields that a statement may change; None if it may also change any log's entries."""
     changed: list[ast.expr] = []
     for part in statement.parts():
+        if isinstance(part, ast.Call) and last_name(part.func) in _OVERWRITING:
+            return None
         if isinstance(part, ast.Call) and (mutated := mutated_by(part)) is not None:
             changed.append(mutated)
         elif isinstance(part, ast.Subscript) and not isinstance(part.ctx, ast.Load):

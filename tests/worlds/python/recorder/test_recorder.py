@@ -377,6 +377,29 @@ def test_the_shortcuts_of_a_scan_lose_no_change_of_a_log(watch: Watch) -> None:
     assert logs[1:] == expected
 
 
+@pytest.mark.parametrize(
+    "write",
+    [
+        "self.log[1].CopyFrom(Entry(2))",
+        "self.log[1].MergeFrom(Entry(2))",
+        "self.last = self.log[1]; setattr(self.last, 'term', 2)",
+        "self.log[1].__dict__.update(term=2)",
+    ],
+)
+def test_an_entry_that_a_call_overwrites_is_read_again(watch: Watch, write: str) -> None:
+    definitions = """
+        @dataclasses.dataclass
+        class Entry:
+            term: int
+            CopyFrom = MergeFrom = lambda self, other: vars(self).update(vars(other))  # as in protobuf
+    """
+    lines = ["self.log = [Entry(1), Entry(1), Entry(2)]", write, "self.log.append(Entry(3))"]
+    terms: list[int] = []
+    for kept, new, _ in watch(in_begin(*lines), definitions).entries("log"):
+        terms[kept:] = new
+    assert terms == [1, 2, 2, 3]
+
+
 def test_a_growing_log_takes_linear_time_to_read(watch: Watch, monkeypatch: pytest.MonkeyPatch) -> None:
     lengths, column = [], FieldScanner._column
 
