@@ -76,10 +76,12 @@ def enter_chroot(order: SpawnRequest, user: int) -> None:
     os.chdir(order.cwd)
     os.umask(0o022)
     if order.command is not None:
-        folder = Path(order.command.folder)
-        folder.chmod(0o700)
-        for path in (folder, *folder.rglob("*")):
-            os.lchown(path, user, user)
+        os.chmod(order.command.folder, 0o700)
+        os.lchown(order.command.folder, user, user)
+        # Not pathlib: it imports modules when they are first needed, and the root of a Go lab has no Python.
+        for parent, folders, files in os.walk(order.command.folder):
+            for name in (*folders, *files):
+                os.lchown(os.path.join(parent, name), user, user)
     os.setgroups([])
     os.setresgid(user, user, user)
     os.setresuid(user, user, user)

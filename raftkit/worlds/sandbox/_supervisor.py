@@ -115,7 +115,7 @@ def _become_program(order: SpawnRequest, level: Level, descriptors: dict[int, in
             os.chdir(order.cwd)
             os.execve(order.path, [order.path, *command.arguments], os.environ | command.environment)
         os.execv(order.path, [order.path])
-    except OSError as error:
+    except Exception as error:
         os.write(2, f"{order.path} cannot be run here: {error}\n".encode())
     finally:
         os._exit(127)
