@@ -81,7 +81,7 @@ def test_pytest_says_that_it_checks_no_fields(pytester: pytest.Pytester, write) 
     write()
     shown_help = " ".join(pytester.runpytest_inprocess("--help").stdout.str().split())
     assert NO_FIELD_CHECKS in shown_help
-    assert "the servers' state against Raft's rules, in every run" not in shown_help  # as the help of `raftkit test` says
+    assert "and the servers' state against" not in shown_help  # as the help of `raftkit test` says
     for options, is_told in (((), False), (("--oracles", "all", "--fail-on-warnings"), True)):
         result = pytester.runpytest_inprocess("2A.yaml", "--impl", "raft.py", "--collect-only", *options)
         assert (NO_FIELD_CHECKS in result.stdout.str()) is is_told
