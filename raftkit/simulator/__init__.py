@@ -7,7 +7,7 @@ source: everything follows from a seed.
 from raftkit.simulator._audit_hook import guard, install_guard, is_importing, refuse, unguard
 from raftkit.simulator._clock_drift import TRUE_RATE, DriftingClock
 from raftkit.simulator._kernel import NEVER, SLEEP, TIMED_OUT, Kernel, Task, TaskKilled, leaked_task_count
-from raftkit.simulator._module_space import SHARED_IMPORTS, ModuleSpace
+from raftkit.simulator._module_space import ModuleSpace
 from raftkit.simulator._network_packages import NETWORK_PACKAGES, is_in_network_package
 from raftkit.simulator._pauses import HELD_UP, PausedTurn, Pauses, Wait
 from raftkit.simulator._preemption import INTERRUPTED
@@ -34,7 +34,6 @@ __all__ = [
     "NETWORK_PACKAGES",
     "NEVER",
     "OUTPUT_OF_NETWORK_PACKAGES",
-    "SHARED_IMPORTS",
     "SLEEP",
     "STUB_MODULES",
     "TIMED_OUT",

@@ -118,10 +118,11 @@ def test_what_only_a_later_seed_leaves_is_found(run: Run) -> None:
 
 
 def test_a_change_of_a_module_that_was_not_imported_is_found(run: Run) -> None:
-    _, child = run("os.path.commonprefix = len")
+    _, child = run(CLEAN)
+    _, same_child = run("os.path.commonprefix = len")
     _, next_child = run(CLEAN)
 
-    assert child != next_child
+    assert child == same_child != next_child
 
 
 def test_a_finalizer_that_never_ends_is_its_own_tests_fault(run: Run) -> None:
