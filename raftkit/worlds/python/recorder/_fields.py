@@ -9,8 +9,8 @@ from contextlib import suppress
 from datetime import datetime, timedelta
 from enum import Enum
 from functools import cache, lru_cache
-from itertools import chain, islice
-from operator import attrgetter, indexOf, is_, itemgetter
+from itertools import islice
+from operator import attrgetter, is_, itemgetter
 from types import MemberDescriptorType, SimpleNamespace
 from typing import Any, NamedTuple
 
@@ -158,7 +158,6 @@ class _Field:
     Attributes:
         settled: The value, if it cannot change without being replaced.
         terms: If it is a log.
-        entries: The objects from which those terms were read.
         container: The value, if one of the next two is known. Most of a scan would go into reading it again.
         outline: Of a long log: its length and last element. While they stay, most statements cannot have changed it.
         elements: Of a short container that is a log, or whose elements are inert.
@@ -171,7 +170,6 @@ class _Field:
         self.recorded: Any = UNRECORDED
         self.children: dict[str, _Field] = {}
         self.terms: list[int] | None = None
-        self.entries: list[Any] = []
         self.first_index: int | None = None
         self.outline: tuple[int, ...] = ()
         self.container: Any = UNRECORDED
@@ -357,24 +355,13 @@ class FieldScanner:
         if type(entries[-1]) is int:
             terms = _integers(list(entries))
         else:
-            terms = None if (key := _find_key(names, "term")) is None else self._terms(field, entries, key)
+            terms = None if (key := _find_key(names, "term")) is None else self._column(entries, key)
         if terms is None:
             return UNRECORDED
         if first_index is None and (key := _find_key(names, "index", "idx")) is not None:
             first_index = self._fields_of(entries[0]).get(key)
         self._note_terms(field, terms, first_index if type(first_index) is int else None)
         return _IS_LOG
-
-    def _terms(self, field: _Field, entries: Sequence[Any], key: str) -> list[int] | None:
-        """Return the terms of a log. Those of entries that are still in their places need not be read again."""
-        same = 0
-        if not self._may_change_terms:
-            same = indexOf(chain(map(is_, entries, field.entries), [False]), False)
-        start = max(same - 1, 0)  # only the first entry of a column may lack a term
-        if (terms := self._column(entries[start:], key)) is None:
-            return None
-        field.entries[start:] = entries[start:]
-        return (field.terms or [])[:start] + terms
 
     def _read_tuples(
         self, entries: Sequence[Any], last: dict[Any, Any], first_index: int | None, children: dict[Any, Any]
@@ -414,7 +401,6 @@ class FieldScanner:
 
     def _note_terms(self, field: _Field, terms: list[int], first_index: int | None) -> None:
         old = field.terms
-        del field.entries[len(terms) :]
         first_index = first_index if first_index is None or -LARGEST <= first_index < LARGEST else None
         if terms == old and first_index == field.first_index:
             return
