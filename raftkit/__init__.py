@@ -1,3 +1,3 @@
 """raftkit: a test runner and chaos harness for Raft implementations, in virtual time."""
 
-__version__ = "1.7.0"
+__version__ = "2.0.0"
