@@ -10,7 +10,7 @@ from raftkit.commands.grade.gradebook import TestGrade
 from raftkit.commands.grade.output.pages import write_student_page
 from raftkit.commands.grade.output.pages._failure_groups import student_problems
 from raftkit.course import names
-from raftkit.model import Code, Failure
+from raftkit.model import Code, Explanation, Failure
 from raftkit.runner.explaining.failure_signature import FailureSignature
 
 
@@ -69,3 +69,23 @@ def test_the_class_page_gives_a_cause_only_for_the_test_that_has_shown_it(tmp_pa
     assert "no cause is known for 1 other test" in bob
     assert ("raft.py:7" in cy, "no cause is known" in cy) == (False, True)
     assert re.findall(r'<p class="why">.*?<bdi>(\w+)', page) == ["Bob"]
+
+
+@pytest.mark.parametrize(
+    ("kind", "cause", "is_listed"),
+    [("A", "same", False), ("A", "other", True), ("TestFailed", "same", True)],
+)
+def test_the_class_page_lists_one_mistake_once(
+    tmp_path: Path, kind: str, cause: str, is_listed: bool
+) -> None:
+    def explained(name: str, cause: str, code: Code | None) -> TestGrade:
+        explanation = Explanation(source="", rule="", broken_by=f"S1 erred during {name}", cause=cause)
+        failure = Failure(kind=kind, summary="x", code=code, explanation=explanation)
+        return graded(name, "2C", 0.0, 10.0, (failed(1, FailureSignature.of(failure), failure=failure),))
+
+    without_line = explained("TestPersist12C", cause, None)
+    with_line = explained("TestPersist22C", "same", Code(file="raft.py", line=7, function="f"))
+    write_class_page(book(student("Bob", "bob", without_line, with_line)), tmp_path)
+    (why,) = re.findall(r'<td class="why">(.*?)</td>', (tmp_path / "index.html").read_text(), re.DOTALL)
+    assert "raft.py:7" in why
+    assert ("TestPersist12C" in why) == is_listed

@@ -122,10 +122,21 @@ def known_cause(case: Case) -> KnownCause | None:
 
 def known_causes(cases: Iterable[Case]) -> list[KnownCause]:
     """Return the causes of one student's runs, each once. Two at the same line are one."""
+    known = [(case, cause) for case in cases if (cause := known_cause(case))]
+    # A tester has the same complaint for many bugs, so a complaint's line says nothing about other runs.
+    located = {_mistake(case) for case, cause in known if cause.place and case.broke.kind not in COMPLAINTS}
     causes: dict[str, KnownCause] = {}
-    for cause in filter(None, map(known_cause, cases)):
-        causes.setdefault(cause.place or cause.text, cause)
+    for case, cause in known:
+        # Only some runs of a problem get a line. The texts of the others differ in times and servers.
+        if cause.place or _mistake(case) not in located:
+            causes.setdefault(cause.place or cause.text, cause)
     return list(causes.values())
+
+
+def _mistake(case: Case) -> tuple[str, ...]:
+    """Return what broke and the kind of its cause, without times and servers."""
+    explanation = case.run.failure.explanation if case.run.failure else None
+    return (*case.broke.key, explanation.cause if explanation else "")
 
 
 def _has_own_cause(case: Case) -> bool:
